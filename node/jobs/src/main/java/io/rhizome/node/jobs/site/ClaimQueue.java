@@ -6,10 +6,12 @@ import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.journal.JournalEntry;
+import io.rhizome.node.jobs.site.FreeSlices.Free;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * delays no job for another.
  *
  * <p>A job whose items could not run backs off. A finished job is skipped until it is retried. A
- * slice that this node owns but does not run, after a crash or a failed write, is reclaimed at
- * once. Time is passed in. Thread-safe.
+ * slice that this node owns but does not run, after a crash or a failed write, is reclaimed at the
+ * next read; see {@link FreeSlices}. Time is passed in. Thread-safe.
  */
 final class ClaimQueue {
   /** Two, so that the workers have items while one slice stores its results. */
@@ -46,6 +49,7 @@ final class ClaimQueue {
   private static final long STALE_NANOS = 1_000_000_000L;
   private static final Backoff PAUSE_NANOS = new Backoff(500_000_000L, 10_000_000_000L);
   private static final int MAX_CANDIDATES = 256;
+  private static final int MAX_READS = 16;
 
   private final String self;
   private final OpenJobs jobs;
@@ -61,7 +65,10 @@ final class ClaimQueue {
   /** The pools that the last scan left out because they were full. */
   private final Set<Set<String>> skipped = new HashSet<>();
 
-  private long generation = -1;
+  /** The last reads of large jobs. */
+  private final Map<JobId, FreeSlices> reads = new HashMap<>();
+
+  private @Nullable Site site;
   private long scannedNanos;
   private boolean scanned;
   private boolean idle;
@@ -87,9 +94,11 @@ final class ClaimQueue {
 
   /** Claims the next slice, if there is one; {@link #onEnd} must follow. */
   Optional<Claim> next(long nowNanos, JobStore store) throws JobException {
+    Set<JobId> rejected = new HashSet<>();
     while (true) {
       Candidate candidate = candidate(nowNanos, store);
       if (candidate == null) {
+        forgetReads(rejected);
         return Optional.empty();
       }
       Optional<SliceState> mine = Optional.empty();
@@ -104,7 +113,13 @@ final class ClaimQueue {
         return Optional.of(
             new Claim(candidate.entry(), candidate.slice(), mine.get(), candidate.pool()));
       }
+      rejected.add(candidate.slice().job());
     }
+  }
+
+  /** A read is outdated if others had taken all remaining candidates. */
+  private synchronized void forgetReads(Set<JobId> outdated) {
+    reads.keySet().removeAll(outdated);
   }
 
   /** Returns the number of claims that have not ended yet. */
@@ -123,9 +138,10 @@ final class ClaimQueue {
 
   private synchronized @Nullable Candidate candidate(long nowNanos, JobStore store)
       throws JobException {
-    long now = store.site().generation();
-    if (now != generation) {
-      generation = now;
+    Site now = store.site();
+    if (!now.equals(site)) {
+      site = now;
+      reads.clear();
       candidates.clear();
       scanned = false;
     }
@@ -153,6 +169,10 @@ final class ClaimQueue {
             && mayBegin(next.entry().job())
             && running.putIfAbsent(next.slice(), next.pool()) == null) {
           conditions.onClaim(next.entry().job());
+          FreeSlices free = reads.get(next.slice().job());
+          if (free != null) {
+            free.onTried(next.slice().number());
+          }
           return next;
         }
       }
@@ -180,67 +200,75 @@ final class ClaimQueue {
     candidates.values().removeIf(Deque::isEmpty);
     skipped.clear();
     running.values().stream().filter(pool -> !hasRoom(pool)).forEach(skipped::add);
-    Map<Set<String>, Candidate> ofOthers = new HashMap<>();
+    reads.values().removeIf(free -> !free.isReusable(nowNanos));
+    Map<Set<String>, List<Candidate>> toSteal = new HashMap<>();
     for (OpenJobs.Open each : open) {
       Set<String> pool = market.pool(each.job().spec());
-      if (!skipped.contains(pool)
-          && queue(pool).size() < MAX_CANDIDATES
-          && scan(nowNanos, store, each.items(), pool, ofOthers)) {
-        jobs.onDone(each.entry());
+      if (skipped.contains(pool) || queue(pool).size() >= MAX_CANDIDATES) {
+        continue;
+      }
+      FreeSlices free = freeSlices(nowNanos, store, each);
+      Function<Free, Candidate> toCandidate =
+          slice ->
+              new Candidate(
+                  each.items(), each.job().slice(slice.number()), slice.state(), pool, nowNanos);
+      Deque<Candidate> queue = queue(pool);
+      free.own(MAX_CANDIDATES - queue.size()).stream().map(toCandidate).forEach(queue::add);
+      List<Free> last = free.toSteal(MAX_CANDIDATES);
+      if (!last.isEmpty()) {
+        toSteal.put(pool, last.stream().map(toCandidate).toList());
       }
     }
-    // Steal from the back, because the preferred node works from the front.
-    ofOthers.forEach(
+    toSteal.forEach(
         (pool, last) -> {
           if (queue(pool).isEmpty()) {
-            queue(pool).add(last);
+            queue(pool).addAll(last);
           }
         });
   }
 
-  /**
-   * Collects a job's free slices: its sample and this node's share as candidates, and the last of
-   * the rest in {@code ofOthers}.
-   *
-   * @return whether all slices are done
-   */
-  private boolean scan(
-      long nowNanos,
-      JobStore store,
-      JournalEntry entry,
-      Set<String> pool,
-      Map<Set<String>, Candidate> ofOthers)
+  private FreeSlices freeSlices(long nowNanos, JobStore store, OpenJobs.Open open)
       throws JobException {
+    FreeSlices free = reads.remove(open.job().id());
+    if (free == null || !free.isOf(open.entry())) {
+      free = read(nowNanos, store, open);
+    }
+    if (free.isReusable(nowNanos) && reads.size() < MAX_READS) {
+      reads.put(open.job().id(), free);
+    }
+    return free;
+  }
+
+  /** Reads a job's slices, and closes it if all are done. Its sample counts as this node's own. */
+  private FreeSlices read(long nowNanos, JobStore store, OpenJobs.Open open) throws JobException {
+    Job job = open.job();
     List<String> present = new ArrayList<>(store.site().present());
     int nodes = Math.max(1, present.size());
     int own = Math.max(0, present.indexOf(self));
     present.remove(self); // Own claims are judged by local state instead.
-    int share = Math.floorMod(own - entry.job().id().text().hashCode(), nodes);
-    Deque<Candidate> queue = queue(pool);
-    List<SliceState> states = store.slices(entry.job());
+    int share = Math.floorMod(own - job.id().text().hashCode(), nodes);
+    List<SliceState> states = store.slices(job);
     List<Integer> sample =
-        Course.isPlanned(market, entry.job().spec()) ? SampleSlices.open(entry, states) : List.of();
-    for (int number : sample) {
-      queue.add(
-          new Candidate(entry, entry.job().slice(number), states.get(number), pool, nowNanos));
-    }
-    boolean isDone = true;
-    int number = 0;
-    for (SliceState state : states) {
-      Slice slice = entry.job().slice(number++);
-      isDone &= state.phase() == SliceState.Phase.DONE;
+        Course.isPlanned(market, job.spec()) ? SampleSlices.open(open.items(), states) : List.of();
+    FreeSlices free = new FreeSlices(open.entry(), nowNanos);
+    sample.forEach(number -> free.addOwn(number, states.get(number)));
+    for (int number = 0; number < states.size(); number++) {
+      Slice slice = job.slice(number);
+      SliceState state = states.get(number);
       if (!running.containsKey(slice)
           && leases.isFree(nowNanos, slice, state, present)
-          && !sample.contains(slice.number())) {
-        Candidate candidate = new Candidate(entry, slice, state, pool, nowNanos);
-        if (slice.number() % nodes != share) {
-          ofOthers.put(pool, candidate);
-        } else if (queue.size() < MAX_CANDIDATES) {
-          queue.add(candidate);
+          && !sample.contains(number)) {
+        if (number % nodes == share) {
+          free.addOwn(number, state);
+        } else {
+          free.addOfOthers(number, state);
         }
       }
     }
-    return isDone;
+    if (states.stream().allMatch(state -> state.phase() == SliceState.Phase.DONE)) {
+      jobs.onDone(open.entry());
+    }
+    return free;
   }
 
   private Deque<Candidate> queue(Set<String> pool) {
@@ -262,6 +290,7 @@ final class ClaimQueue {
     Pause before = backoffs.get(job);
     long length = PAUSE_NANOS.next(before == null ? 0 : before.lengthNanos());
     backoffs.put(job, new Pause(why, nowNanos + length, length));
+    reads.remove(job);
     candidates.values().forEach(queue -> queue.removeIf(each -> each.slice().job().equals(job)));
   }
 
@@ -288,6 +317,7 @@ final class ClaimQueue {
   synchronized void retain(Set<JobId> ids) {
     leases.retain(ids);
     backoffs.keySet().retainAll(ids);
+    reads.keySet().retainAll(ids);
     candidates.values().forEach(queue -> queue.removeIf(each -> !ids.contains(each.slice().job())));
   }
 }

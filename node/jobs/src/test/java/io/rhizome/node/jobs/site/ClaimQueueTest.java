@@ -17,6 +17,8 @@ import io.rhizome.node.jobs.journal.JournalEntry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks the choice of slices, in virtual time. */
 final class ClaimQueueTest {
   private static final String WHY = "its window is shut";
+  private static final int LARGE = 100_000;
 
   @TempDir Path directory;
   private final MemoryJobStore store = new MemoryJobStore("a");
@@ -242,5 +245,70 @@ final class ClaimQueueTest {
 
     store.beginAnew();
     assertThat(next()).contains(job.slice(0));
+  }
+
+  @Test
+  void aSlowReadOfALargeJobServesManyClaims() throws Exception {
+    var unused = job("a", 0, LARGE);
+    for (int number = 0; number < 10; number++) {
+      assertThat(finished(0).slice().number()).isEqualTo(number);
+      nanos += TimeUnit.SECONDS.toNanos(2);
+    }
+    assertThat(store.sliceReads()).isEqualTo(1);
+  }
+
+  @Test
+  void aFastNodeTakesTheShareOfASlowOneWithFewReadsAndNoPause() throws Exception {
+    store.setBaseline(new TreeSet<>(List.of("a", "b")));
+    Job job = job("a", 0, LARGE);
+    Set<Slice> done = new HashSet<>();
+    for (int i = 0; i < job.slices(); i++) {
+      done.add(finished(0).slice());
+      nanos += TimeUnit.MILLISECONDS.toNanos(2);
+    }
+    assertThat(done).hasSize(job.slices());
+    assertThat(store.sliceReads()).isLessThanOrEqualTo(4);
+    assertThat(next()).isEmpty();
+  }
+
+  @Test
+  void aLargeJobYieldsToAnUrgentOneAndToItsCancellationWithinASecond() throws Exception {
+    Job large = job("a", 0, LARGE);
+    assertThat(finished(0).slice()).isEqualTo(large.slice(0));
+    Job urgent = job("b", 5, 1);
+    assertThat(next()).contains(urgent.slice(0));
+    store.cancel(large, true);
+    assertThat(next()).isEmpty();
+  }
+
+  @Test
+  void aLargeJobIsReadAgainWhenANodeLeaves() throws Exception {
+    store.setBaseline(new TreeSet<>(List.of("a", "b")));
+    Job job = job("a", 0, LARGE);
+    assertThat(store.change(job.slice(0), SliceChange.claim("b", SliceState.NEW))).isPresent();
+    assertThat(finished(0).slice().number()).isPositive();
+    store.present("a");
+    assertThat(next()).contains(job.slice(0));
+  }
+
+  @Test
+  void aLargeJobIsReadAgainWhenOthersHaveTakenItsCandidates() throws Exception {
+    Job job = job("a", 0, LARGE);
+    assertThat(finished(0).slice()).isEqualTo(job.slice(0));
+    for (int number = 1; number < 2_000; number++) {
+      assertThat(store.change(job.slice(number), SliceChange.claim("@cloud", SliceState.NEW)))
+          .isPresent();
+    }
+    assertThat(next()).isEmpty();
+    assertThat(next()).contains(job.slice(2_000));
+  }
+
+  @Test
+  void anAbandonedSliceOfALargeJobIsReclaimedWithinAMinute() throws Exception {
+    Job job = job("a", 0, LARGE);
+    assertThat(next()).contains(job.slice(0));
+    claims.onEnd(job.slice(0));
+    nanos += TimeUnit.MINUTES.toNanos(1);
+    assertThat(atOnce()).contains(job.slice(0));
   }
 }

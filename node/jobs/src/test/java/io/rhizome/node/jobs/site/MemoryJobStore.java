@@ -31,6 +31,7 @@ public final class MemoryJobStore implements JobStore {
   private Site site;
   private @Nullable List<Entry> old;
   private boolean breaks;
+  private int sliceReads;
 
   /** Starts with all given nodes live. */
   public MemoryJobStore(String... nodes) {
@@ -97,7 +98,13 @@ public final class MemoryJobStore implements JobStore {
 
   @Override
   public synchronized List<List<SliceState>> slices(List<Job> jobs) {
+    sliceReads += jobs.size();
     return jobs.stream().map(this::states).toList();
+  }
+
+  /** Returns how often all slices of a job were read. */
+  synchronized int sliceReads() {
+    return sliceReads;
   }
 
   private List<SliceState> states(Job job) {
