@@ -27,13 +27,18 @@ final class CrowdRow implements FaultsRow {
     return scale.seconds(20, 10);
   }
 
+  private static int maxWarmUps(Scale scale) {
+    return scale.of(11, 0);
+  }
+
   @Override
   public List<String> method(Scale scale) {
     return """
         %d clients load healthy nodes for %d s. A preceding run of %d s, during JIT compilation,
-        is reported separately as cold.
+        is reported separately as cold. Up to %d more such runs, which do not count, follow it until
+        the JIT compilers are idle.
         """
-        .formatted(CLIENTS, length(scale).toSeconds(), WARM_UP.toSeconds())
+        .formatted(CLIENTS, length(scale).toSeconds(), WARM_UP.toSeconds(), maxWarmUps(scale))
         .lines()
         .toList();
   }
@@ -41,6 +46,11 @@ final class CrowdRow implements FaultsRow {
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     Readings cold = crowd(mesh, WARM_UP);
+    mesh.compilers()
+        .warmUpUntilIdle(
+            maxWarmUps(scale),
+            number ->
+                "warm-up %d, %.0f failed".formatted(number, crowd(mesh, WARM_UP).of("failed")));
     Readings warm = crowd(mesh, length(scale));
     return warm.with("cold_failed", cold.of("failed")).with("cold_ejections", cold.of("ejections"));
   }
