@@ -50,6 +50,7 @@ final class ClaimQueue {
   private static final Backoff PAUSE_NANOS = new Backoff(500_000_000L, 10_000_000_000L);
   private static final int MAX_CANDIDATES = 256;
   private static final int MAX_READS = 16;
+  private static final int MAX_TRIES = 4_096;
 
   private final String self;
   private final OpenJobs jobs;
@@ -94,11 +95,10 @@ final class ClaimQueue {
 
   /** Claims the next slice, if there is one; {@link #onEnd} must follow. */
   Optional<Claim> next(long nowNanos, JobStore store) throws JobException {
-    Set<JobId> rejected = new HashSet<>();
-    while (true) {
-      Candidate candidate = candidate(nowNanos, store);
+    JobId rejected = null;
+    for (int tries = 0; tries < MAX_TRIES; tries++) {
+      Candidate candidate = candidate(nowNanos, store, rejected);
       if (candidate == null) {
-        forgetReads(rejected);
         return Optional.empty();
       }
       Optional<SliceState> mine = Optional.empty();
@@ -113,13 +113,9 @@ final class ClaimQueue {
         return Optional.of(
             new Claim(candidate.entry(), candidate.slice(), mine.get(), candidate.pool()));
       }
-      rejected.add(candidate.slice().job());
+      rejected = candidate.slice().job();
     }
-  }
-
-  /** A read is outdated if others had taken all remaining candidates. */
-  private synchronized void forgetReads(Set<JobId> outdated) {
-    reads.keySet().removeAll(outdated);
+    return Optional.empty();
   }
 
   /** Returns the number of claims that have not ended yet. */
@@ -136,8 +132,9 @@ final class ClaimQueue {
     running.remove(slice);
   }
 
-  private synchronized @Nullable Candidate candidate(long nowNanos, JobStore store)
-      throws JobException {
+  /** After a rejected claim, the rest of that job's read follows without a pause. */
+  private synchronized @Nullable Candidate candidate(
+      long nowNanos, JobStore store, @Nullable JobId rejected) throws JobException {
     Site now = store.site();
     if (!now.equals(site)) {
       site = now;
@@ -146,9 +143,11 @@ final class ClaimQueue {
       scanned = false;
     }
     Candidate next = poll(nowNanos);
+    FreeSlices rest = rejected == null ? null : reads.get(rejected);
     long pause = idle ? IDLE_NANOS : BUSY_NANOS;
     if (next == null
         && (!scanned
+            || (rest != null && !rest.isEmpty())
             || nowNanos - scannedNanos >= pause
             || skipped.stream().anyMatch(this::hasRoom))) {
       scan(nowNanos, store);
@@ -229,17 +228,18 @@ final class ClaimQueue {
 
   private FreeSlices freeSlices(long nowNanos, JobStore store, OpenJobs.Open open)
       throws JobException {
-    FreeSlices free = reads.remove(open.job().id());
-    if (free == null || !free.isOf(open.entry())) {
-      free = read(nowNanos, store, open);
+    FreeSlices free = reads.get(open.job().id());
+    if (free != null && free.isOf(open.entry())) {
+      return free;
     }
-    if (free.isReusable(nowNanos) && reads.size() < MAX_READS) {
-      reads.put(open.job().id(), free);
-    }
-    return free;
+    reads.remove(open.job().id());
+    return read(nowNanos, store, open);
   }
 
-  /** Reads a job's slices, and closes it if all are done. Its sample counts as this node's own. */
+  /**
+   * Reads a job's slices, and closes it if all are done. Its sample counts as this node's own. No
+   * read is kept until the sample is done, because another node may release a part of it.
+   */
   private FreeSlices read(long nowNanos, JobStore store, OpenJobs.Open open) throws JobException {
     Job job = open.job();
     List<String> present = new ArrayList<>(store.site().present());
@@ -248,8 +248,9 @@ final class ClaimQueue {
     present.remove(self); // Own claims are judged by local state instead.
     int share = Math.floorMod(own - job.id().text().hashCode(), nodes);
     List<SliceState> states = store.slices(job);
-    List<Integer> sample =
-        Course.isPlanned(market, job.spec()) ? SampleSlices.open(open.items(), states) : List.of();
+    boolean sampling =
+        Course.isPlanned(market, job.spec()) && !SampleSlices.isDone(open.items(), states);
+    List<Integer> sample = sampling ? SampleSlices.open(open.items(), states) : List.of();
     FreeSlices free = new FreeSlices(open.entry(), nowNanos);
     sample.forEach(number -> free.addOwn(number, states.get(number)));
     for (int number = 0; number < states.size(); number++) {
@@ -267,6 +268,8 @@ final class ClaimQueue {
     }
     if (states.stream().allMatch(state -> state.phase() == SliceState.Phase.DONE)) {
       jobs.onDone(open.entry());
+    } else if (!sampling && free.isReusable(nowNanos) && reads.size() < MAX_READS) {
+      reads.put(job.id(), free);
     }
     return free;
   }

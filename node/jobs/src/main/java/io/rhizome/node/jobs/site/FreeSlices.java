@@ -29,6 +29,7 @@ final class FreeSlices {
   private final long readNanos;
   private final Map<Integer, Free> own = new LinkedHashMap<>();
   private final NavigableMap<Integer, Free> ofOthers = new TreeMap<>();
+  private boolean tried;
 
   /** A slice's number, and its state at the read. */
   record Free(int number, SliceState state) {}
@@ -63,6 +64,7 @@ final class FreeSlices {
 
   /** Removes a slice. The node steals only after a new read has shown that its share is taken. */
   void onTried(int number) {
+    tried = true;
     ofOthers.remove(number);
     if (own.remove(number) != null && own.isEmpty()) {
       ofOthers.clear();
@@ -74,10 +76,18 @@ final class FreeSlices {
     return entry.equals(current);
   }
 
-  /** Returns whether a scan may use these slices in place of a new read. */
+  boolean isEmpty() {
+    return own.isEmpty() && ofOthers.isEmpty();
+  }
+
+  /**
+   * Returns whether a scan may use these slices in place of a new read. A read that found none
+   * lasts a quarter as long, so that a job that waits for other nodes does not hold up the rest.
+   */
   boolean isReusable(long nowNanos) {
     long lifeNanos = Math.min(MAX_LIFE_NANOS, entry.job().slices() * LIFE_NANOS_PER_SLICE);
-    return isLarge() && nowNanos - readNanos < lifeNanos && !(own.isEmpty() && ofOthers.isEmpty());
+    long ageNanos = nowNanos - readNanos;
+    return isLarge() && (isEmpty() ? !tried && ageNanos < lifeNanos / 4 : ageNanos < lifeNanos);
   }
 
   private boolean isLarge() {

@@ -5,6 +5,7 @@ import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Chooses the slices that a job with a plan runs first, so that its estimate rests on all of it.
@@ -21,7 +22,18 @@ final class SampleSlices {
 
   /** Returns the numbers of the sample's unclaimed slices, the largest first. */
   static List<Integer> open(JournalEntry entry, List<SliceState> states) {
-    int ranges = Math.min(MAX_RANGES, (states.size() + SLICES_PER_RANGE - 1) / SLICES_PER_RANGE);
+    return choose(entry)
+        .filter(number -> states.get(number).phase() == SliceState.Phase.OPEN)
+        .toList();
+  }
+
+  static boolean isDone(JournalEntry entry, List<SliceState> states) {
+    return choose(entry).allMatch(number -> states.get(number).phase() == SliceState.Phase.DONE);
+  }
+
+  private static Stream<Integer> choose(JournalEntry entry) {
+    int ranges =
+        Math.min(MAX_RANGES, (entry.job().slices() + SLICES_PER_RANGE - 1) / SLICES_PER_RANGE);
     int largest = largest(entry);
     long middleOfLargest = entry.begin(largest) + entry.bytes(largest, largest + 1) / 2;
     List<Integer> sample = new ArrayList<>(List.of(largest));
@@ -30,10 +42,7 @@ final class SampleSlices {
         sample.add(sliceAt(entry, entry.bytes() * (2L * range + 1) / (2L * ranges)));
       }
     }
-    return sample.stream()
-        .distinct()
-        .filter(number -> states.get(number).phase() == SliceState.Phase.OPEN)
-        .toList();
+    return sample.stream().distinct();
   }
 
   private static int largest(JournalEntry entry) {

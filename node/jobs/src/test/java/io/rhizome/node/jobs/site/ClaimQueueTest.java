@@ -292,15 +292,15 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void aLargeJobIsReadAgainWhenOthersHaveTakenItsCandidates() throws Exception {
+  void slicesThatOthersTookSinceTheReadCauseNoPause() throws Exception {
     Job job = job("a", 0, LARGE);
     assertThat(finished(0).slice()).isEqualTo(job.slice(0));
     for (int number = 1; number < 2_000; number++) {
       assertThat(store.change(job.slice(number), SliceChange.claim("@cloud", SliceState.NEW)))
           .isPresent();
     }
-    assertThat(next()).isEmpty();
-    assertThat(next()).contains(job.slice(2_000));
+    assertThat(atOnce()).contains(job.slice(2_000));
+    assertThat(store.sliceReads()).isEqualTo(1);
   }
 
   @Test
@@ -310,5 +310,22 @@ final class ClaimQueueTest {
     claims.onEnd(job.slice(0));
     nanos += TimeUnit.MINUTES.toNanos(1);
     assertThat(atOnce()).contains(job.slice(0));
+  }
+
+  @Test
+  void aLargeJobThatWaitsForAnotherSiteIsNotReadAtEachScan() throws Exception {
+    Job job = job("a", 0, LARGE);
+    for (int number = 0; number < job.slices(); number++) {
+      assertThat(store.change(job.slice(number), SliceChange.claim("@cloud", SliceState.NEW)))
+          .isPresent();
+    }
+    for (int i = 0; i < 5; i++) {
+      assertThat(next()).isEmpty();
+    }
+    assertThat(store.sliceReads()).isEqualTo(1);
+    assertThat(store.change(job.slice(7), SliceChange.release(store.slices(job).get(7))))
+        .isPresent();
+    nanos += TimeUnit.SECONDS.toNanos(15);
+    assertThat(atOnce()).contains(job.slice(7));
   }
 }
