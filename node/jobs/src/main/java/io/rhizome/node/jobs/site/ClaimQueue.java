@@ -49,8 +49,12 @@ final class ClaimQueue {
   private static final long STALE_NANOS = 1_000_000_000L;
   private static final Backoff PAUSE_NANOS = new Backoff(500_000_000L, 10_000_000_000L);
   private static final int MAX_CANDIDATES = 256;
-  private static final int MAX_READS = 16;
-  private static final int MAX_TRIES = 4_096;
+
+  /** Further large jobs are read again at each scan. */
+  private static final int MAX_CACHED_JOBS = 16;
+
+  /** Lets one call pass over all slices of a cached read, if other nodes took them meanwhile. */
+  private static final int MAX_REJECTED_CLAIMS = 2 * FreeSlices.MAX_SLICES;
 
   private final String self;
   private final OpenJobs jobs;
@@ -66,8 +70,8 @@ final class ClaimQueue {
   /** The pools that the last scan left out because they were full. */
   private final Set<Set<String>> skipped = new HashSet<>();
 
-  /** The last reads of large jobs. */
-  private final Map<JobId, FreeSlices> reads = new HashMap<>();
+  /** The free slices of large jobs, from which each scan refills {@link #candidates}. */
+  private final Map<JobId, FreeSlices> cachedSlices = new HashMap<>();
 
   private @Nullable Site site;
   private long scannedNanos;
@@ -96,7 +100,7 @@ final class ClaimQueue {
   /** Claims the next slice, if there is one; {@link #onEnd} must follow. */
   Optional<Claim> next(long nowNanos, JobStore store) throws JobException {
     JobId rejected = null;
-    for (int tries = 0; tries < MAX_TRIES; tries++) {
+    for (int rejections = 0; rejections < MAX_REJECTED_CLAIMS; rejections++) {
       Candidate candidate = candidate(nowNanos, store, rejected);
       if (candidate == null) {
         return Optional.empty();
@@ -138,12 +142,12 @@ final class ClaimQueue {
     Site now = store.site();
     if (!now.equals(site)) {
       site = now;
-      reads.clear();
+      cachedSlices.clear();
       candidates.clear();
       scanned = false;
     }
     Candidate next = poll(nowNanos);
-    FreeSlices rest = rejected == null ? null : reads.get(rejected);
+    FreeSlices rest = rejected == null ? null : cachedSlices.get(rejected);
     long pause = idle ? IDLE_NANOS : BUSY_NANOS;
     if (next == null
         && (!scanned
@@ -168,7 +172,7 @@ final class ClaimQueue {
             && mayBegin(next.entry().job())
             && running.putIfAbsent(next.slice(), next.pool()) == null) {
           conditions.onClaim(next.entry().job());
-          FreeSlices free = reads.get(next.slice().job());
+          FreeSlices free = cachedSlices.get(next.slice().job());
           if (free != null) {
             free.onTried(next.slice().number());
           }
@@ -199,7 +203,7 @@ final class ClaimQueue {
     candidates.values().removeIf(Deque::isEmpty);
     skipped.clear();
     running.values().stream().filter(pool -> !hasRoom(pool)).forEach(skipped::add);
-    reads.values().removeIf(free -> !free.isReusable(nowNanos));
+    cachedSlices.values().removeIf(free -> !free.isReusable(nowNanos));
     Map<Set<String>, List<Candidate>> toSteal = new HashMap<>();
     for (OpenJobs.Open each : open) {
       Set<String> pool = market.pool(each.job().spec());
@@ -228,11 +232,11 @@ final class ClaimQueue {
 
   private FreeSlices freeSlices(long nowNanos, JobStore store, OpenJobs.Open open)
       throws JobException {
-    FreeSlices free = reads.get(open.job().id());
+    FreeSlices free = cachedSlices.get(open.job().id());
     if (free != null && free.isOf(open.entry())) {
       return free;
     }
-    reads.remove(open.job().id());
+    cachedSlices.remove(open.job().id());
     return read(nowNanos, store, open);
   }
 
@@ -268,8 +272,8 @@ final class ClaimQueue {
     }
     if (states.stream().allMatch(state -> state.phase() == SliceState.Phase.DONE)) {
       jobs.onDone(open.entry());
-    } else if (!sampling && free.isReusable(nowNanos) && reads.size() < MAX_READS) {
-      reads.put(job.id(), free);
+    } else if (!sampling && free.isReusable(nowNanos) && cachedSlices.size() < MAX_CACHED_JOBS) {
+      cachedSlices.put(job.id(), free);
     }
     return free;
   }
@@ -293,7 +297,7 @@ final class ClaimQueue {
     Pause before = backoffs.get(job);
     long length = PAUSE_NANOS.next(before == null ? 0 : before.lengthNanos());
     backoffs.put(job, new Pause(why, nowNanos + length, length));
-    reads.remove(job);
+    cachedSlices.remove(job);
     candidates.values().forEach(queue -> queue.removeIf(each -> each.slice().job().equals(job)));
   }
 
@@ -320,7 +324,7 @@ final class ClaimQueue {
   synchronized void retain(Set<JobId> ids) {
     leases.retain(ids);
     backoffs.keySet().retainAll(ids);
-    reads.keySet().retainAll(ids);
+    cachedSlices.keySet().retainAll(ids);
     candidates.values().forEach(queue -> queue.removeIf(each -> !ids.contains(each.slice().job())));
   }
 }

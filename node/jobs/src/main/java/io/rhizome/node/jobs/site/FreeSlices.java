@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class FreeSlices {
   /** Bounds this node's own slices, and likewise those of the others. */
-  private static final int MAX_SLICES = 2_048;
+  static final int MAX_SLICES = 2_048;
 
   /** A smaller job is read again for each scan, and its slices are stolen one at a time. */
   private static final int LARGE_SLICES = 256;
