@@ -43,8 +43,8 @@ public final class Alerts implements Activity {
 
   private static final int MAX_BLIPS = 3;
 
-  /** Shorter than the way from any node to the pager. */
-  private static final Duration WAKING = Duration.ofMillis(1);
+  /** A notice that arrives so soon after the pager woke was sent while it was silent. */
+  private static final Duration BACKLOG_READ_TIME = Duration.ofMillis(1);
 
   /** The usual window of errors, five minutes, would take most of the time for recovery. */
   private static final String DOCUMENTS =
@@ -242,7 +242,7 @@ public final class Alerts implements Activity {
 
   /** A silent pager reads its sockets when it wakes, so the sender may have died by the arrival. */
   private Duration earliestSending(Notice notice) {
-    Duration justBefore = notice.arrival().minus(WAKING);
+    Duration justBefore = notice.arrival().minus(BACKLOG_READ_TIME);
     return stage.outagesSince(justBefore).stream()
         .filter(outage -> outage.kind().equals("receiver"))
         .filter(outage -> outage.overlaps(justBefore, notice.arrival()))
