@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /**
  * The detection times of one outage, in seconds from its start. An event that did not occur during
@@ -61,6 +62,13 @@ record Detection(
     List<Integer> missedBy =
         survivors.stream().filter(node -> dead[node] == LIMIT_SECONDS).toList();
     return new Detection(suspicions[0], suspicions[last], deaths[0], deaths[last], missedBy);
+  }
+
+  /** Returns the nearest-rank quantile, or NaN if the outage ended before that event. */
+  static double quantile(List<Detection> of, ToDoubleFunction<Detection> value, double share) {
+    double[] sorted = of.stream().mapToDouble(value).sorted().toArray();
+    double seconds = sorted[(int) Math.ceil(share * sorted.length) - 1];
+    return seconds < LIMIT_SECONDS ? seconds : Double.NaN;
   }
 
   private static boolean ranThroughout(

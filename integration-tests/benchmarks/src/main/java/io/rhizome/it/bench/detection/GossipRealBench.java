@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.detection;
 
+import static io.rhizome.it.bench.detection.Detection.quantile;
+
 import io.rhizome.it.Checkout;
 import io.rhizome.it.ReportTable;
 import io.rhizome.it.bench.Benchmark;
@@ -68,7 +70,7 @@ public final class GossipRealBench implements Benchmark {
     The simulation runs the same classes, settings and outages with %d seeds, pooled. Its
     network adds a few milliseconds.
     median_ratio, p90_ratio: real / simulated detection time over all outages. Both must be
-    within 10%% of 1, except with --quick.
+    within 10%% of 1, except with --quick. A quantile that outlasts the outage is a miss.
     """
         .formatted(
             NODES,
@@ -154,13 +156,6 @@ public final class GossipRealBench implements Benchmark {
     return quick
         ? Figure.reported(name, ratio)
         : new Figure(name, ratio, RATIO_AT_MOST, RATIO_AT_LEAST, Figure.Form.MEASURE);
-  }
-
-  /** Returns the nearest-rank quantile. */
-  private static double quantile(
-      List<Detection> of, ToDoubleFunction<Detection> value, double share) {
-    double[] sorted = of.stream().mapToDouble(value).sorted().toArray();
-    return sorted[(int) Math.ceil(share * sorted.length) - 1];
   }
 
   private static ReportTable table(List<Detection> real, List<Detection> simulated) {

@@ -15,8 +15,8 @@ import java.util.Random;
  * @param kind the type of failure
  */
 record PlannedOutage(long atNanos, int victim, Kind kind) {
-  /** The duration of an outage, chosen to exceed the detection time. */
-  static final Duration LENGTH = Duration.ofSeconds(14);
+  /** The duration of an outage. It must exceed nine in ten detection times. */
+  static final Duration LENGTH = Duration.ofSeconds(22);
 
   /** The interval between the starts of consecutive outages. */
   static final Duration GAP = Duration.ofSeconds(6);
