@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,6 +198,45 @@ class MembershipSimulationTest {
     assertThat(mesh.runUntil(Duration.ofSeconds(60), () -> agree(mesh)))
         .as("seed %d: all see all after the heal", seed)
         .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4})
+  void aFewNodesThatAreCutOffDeclareAllOthersDeadWithin90Seconds(int few) {
+    Simulation mesh = joined(few, NODES);
+    List<SimNode> others = mesh.nodes().subList(few, NODES);
+    cutOffFirst(mesh, few);
+    SimNode here = mesh.nodes().get(0);
+    assertThat(
+            mesh.runUntil(
+                Duration.ofSeconds(90),
+                () -> others.stream().allMatch(other -> here.statusOf(other) == Status.DEAD)))
+        .as("seed %d: all others are dead", few)
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4})
+  void aFewNodesThatReturnWithOpenSuspicionsCauseNoDeathAmongTheOthers(int few) {
+    Simulation mesh = joined(few, NODES);
+    List<NodeId> others = mesh.nodes().stream().skip(few).map(SimNode::id).toList();
+    List<NodeId> died = new ArrayList<>();
+    mesh.onEvent(
+        (observer, event) -> {
+          if (others.contains(observer.id()) && event instanceof SwimEvent.Died death) {
+            died.add(death.id());
+          }
+        });
+    cutOffFirst(mesh, few);
+    mesh.run(Duration.ofSeconds(20));
+    mesh.network().heal();
+    mesh.run(Duration.ofMinutes(1));
+    assertThat(died).as("seed %d", few).isNotEmpty().doesNotContainAnyElementsOf(others);
+  }
+
+  private static void cutOffFirst(Simulation mesh, int few) {
+    List<String> hosts = mesh.nodes().stream().map(SimNode::host).toList();
+    mesh.network().partition(hosts.subList(0, few), hosts.subList(few, NODES));
   }
 
   @Test

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Schedules probes. Each round visits every near member once in a new random order, which bounds
  * the detection time (SWIM, 4.3). Each interval also probes one unreachable member, to notice
- * recovery quickly. Members that others suspect are probed on demand. Every {@link Probe} runs
- * independently, with a random nonce.
+ * recovery quickly. Members that others suspect, and silent helpers, are probed on demand. Every
+ * {@link Probe} runs independently, with a random nonce.
  *
  * <p>The time-out is three round-trip times, within bounds. A probe lasts one interval or six
  * time-outs, whichever is longer. {@link LocalHealth} scales these times and is updated by each
@@ -126,8 +126,26 @@ final class ProbeSchedule {
           }
           end(probe);
           steps.failed(probe, heard);
+          probeUnreachedHelpers(now, probe);
           return;
         }
+      }
+    }
+  }
+
+  /**
+   * Probes the helpers of a failed probe if nearly all were silent too. A node that is cut off has
+   * the worst health, so its rounds alone would need nine intervals for each member. A probe that
+   * ended late starts none, because this node was suspended and has yet to read the answers.
+   */
+  private void probeUnreachedHelpers(long now, Probe failed) {
+    if (failed.peer.metered || now - failed.nextNanos() >= config.probeIntervalNanos()) {
+      return;
+    }
+    for (NodeId id : failed.unreachedHelpers()) {
+      Peer helper = table.get(id);
+      if (helper != null && helper.status.usable() && !helper.metered && helper.suspicion == null) {
+        start(now, helper);
       }
     }
   }

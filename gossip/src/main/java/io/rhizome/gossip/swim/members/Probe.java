@@ -30,6 +30,9 @@ public final class Probe {
   /** The number of distinguishable pings per probe, a power of two. Probes rarely send more. */
   private static final int PINGS = 16;
 
+  /** At 30% loss, about one helper is silent for each that sends a nack. */
+  private static final int SILENT_PER_NACK = 3;
+
   public final Peer peer;
 
   /** The probe's nonce. The low bits are zero and reserved for the ping number. */
@@ -40,6 +43,7 @@ public final class Probe {
   private final long timeoutNanos;
   private final long endNanos;
   private final Set<NodeId> awaitedHelpers = new TreeSet<>();
+  private int nacks;
   private boolean helped;
   private @Nullable NodeId relayedBy;
   private long relayedAfterNanos;
@@ -150,7 +154,16 @@ public final class Probe {
 
   /** Records a nack; false if no reply was expected from its sender. */
   public boolean onNack(NodeId from) {
-    return awaitedHelpers.remove(from);
+    boolean awaited = awaitedHelpers.remove(from);
+    nacks += awaited ? 1 : 0;
+    return awaited;
+  }
+
+  /** Returns the helpers that sent no nack, or none if lost packets may explain their silence. */
+  public List<NodeId> unreachedHelpers() {
+    return awaitedHelpers.size() > nacks * SILENT_PER_NACK
+        ? List.copyOf(awaitedHelpers)
+        : List.of();
   }
 
   /** The local health penalty: the number of helpers that sent no nack, or 1 if none was asked. */
