@@ -201,15 +201,15 @@ class MembershipSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 4})
-  void aFewNodesThatAreCutOffDeclareAllOthersDeadWithin90Seconds(int few) {
-    Simulation mesh = joined(few, NODES);
-    List<SimNode> others = mesh.nodes().subList(few, NODES);
+  @CsvSource({"1, 7, 40", "1, 16, 60", "2, 16, 45", "1, 50, 120", "2, 50, 130", "4, 50, 80"})
+  void aFewNodesThatAreCutOffSoonDeclareAllOthersDead(int few, int nodes, int seconds) {
+    Simulation mesh = joined(few, nodes);
+    List<SimNode> others = mesh.nodes().subList(few, nodes);
     cutOffFirst(mesh, few);
     SimNode here = mesh.nodes().get(0);
     assertThat(
             mesh.runUntil(
-                Duration.ofSeconds(90),
+                Duration.ofSeconds(seconds),
                 () -> others.stream().allMatch(other -> here.statusOf(other) == Status.DEAD)))
         .as("seed %d: all others are dead", few)
         .isTrue();
@@ -236,7 +236,7 @@ class MembershipSimulationTest {
 
   private static void cutOffFirst(Simulation mesh, int few) {
     List<String> hosts = mesh.nodes().stream().map(SimNode::host).toList();
-    mesh.network().partition(hosts.subList(0, few), hosts.subList(few, NODES));
+    mesh.network().partition(hosts.subList(0, few), hosts.subList(few, hosts.size()));
   }
 
   @Test

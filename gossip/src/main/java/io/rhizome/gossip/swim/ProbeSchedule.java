@@ -30,6 +30,9 @@ final class ProbeSchedule {
   /** Maximum number of concurrent probes of near members. */
   private static final int MAX_ACTIVE = 64;
 
+  /** Silent helpers are probed only below this number, because the link may have turned thin. */
+  private static final int MAX_ACTIVE_FOR_HELPERS = 8;
+
   /** Probes of metered members last longer, and many sites may fall silent together. */
   private static final int MAX_ACTIVE_METERED = 512;
 
@@ -126,7 +129,7 @@ final class ProbeSchedule {
           }
           end(probe);
           steps.failed(probe, heard);
-          probeUnreachedHelpers(now, probe);
+          probeSilentHelpers(now, probe);
           return;
         }
       }
@@ -138,20 +141,28 @@ final class ProbeSchedule {
    * the worst health, so its rounds alone would need nine intervals for each member. A probe that
    * ended late starts none, because this node was suspended and has yet to read the answers.
    */
-  private void probeUnreachedHelpers(long now, Probe failed) {
+  private void probeSilentHelpers(long now, Probe failed) {
     if (failed.peer.metered || now - failed.nextNanos() >= config.probeIntervalNanos()) {
       return;
     }
-    for (NodeId id : failed.unreachedHelpers()) {
+    for (NodeId id : failed.silentHelpers()) {
       Peer helper = table.get(id);
-      if (helper != null && helper.status.usable() && !helper.metered && helper.suspicion == null) {
-        start(now, helper);
+      if (helper != null
+          && helper.status.usable()
+          && !helper.metered
+          && helper.suspicion == null
+          && !helper.link.answeredSince(failed.startedNanos)) {
+        start(now, helper, MAX_ACTIVE_FOR_HELPERS);
       }
     }
   }
 
   /** Probes that member now, unless it is being probed. Returns false if too many are. */
   boolean start(long now, Peer peer) {
+    return start(now, peer, peer.metered ? MAX_ACTIVE_METERED : MAX_ACTIVE);
+  }
+
+  private boolean start(long now, Peer peer, int maxActive) {
     int alike = 0;
     for (Probe running : active.values()) {
       if (running.peer == peer) {
@@ -159,7 +170,7 @@ final class ProbeSchedule {
       }
       alike += running.peer.metered == peer.metered ? 1 : 0;
     }
-    if (alike >= (peer.metered ? MAX_ACTIVE_METERED : MAX_ACTIVE)) {
+    if (alike >= maxActive) {
       return false;
     }
     peer.probedNanos = now;

@@ -30,8 +30,8 @@ public final class Probe {
   /** The number of distinguishable pings per probe, a power of two. Probes rarely send more. */
   private static final int PINGS = 16;
 
-  /** At 30% loss, about one helper is silent for each that sends a nack. */
-  private static final int SILENT_PER_NACK = 3;
+  /** Lost packets and late nacks explain so many silent helpers for each one that is heard. */
+  private static final int MAX_SILENT_PER_HEARD = 3;
 
   public final Peer peer;
 
@@ -43,7 +43,7 @@ public final class Probe {
   private final long timeoutNanos;
   private final long endNanos;
   private final Set<NodeId> awaitedHelpers = new TreeSet<>();
-  private int nacks;
+  private final Set<NodeId> heardHelpers = new TreeSet<>();
   private boolean helped;
   private @Nullable NodeId relayedBy;
   private long relayedAfterNanos;
@@ -155,15 +155,16 @@ public final class Probe {
   /** Records a nack; false if no reply was expected from its sender. */
   public boolean onNack(NodeId from) {
     boolean awaited = awaitedHelpers.remove(from);
-    nacks += awaited ? 1 : 0;
+    if (awaited) {
+      heardHelpers.add(from);
+    }
     return awaited;
   }
 
-  /** Returns the helpers that sent no nack, or none if lost packets may explain their silence. */
-  public List<NodeId> unreachedHelpers() {
-    return awaitedHelpers.size() > nacks * SILENT_PER_NACK
-        ? List.copyOf(awaitedHelpers)
-        : List.of();
+  /** Returns the helpers that never sent a nack, or none if lost packets may explain that. */
+  public List<NodeId> silentHelpers() {
+    List<NodeId> silent = awaitedHelpers.stream().filter(id -> !heardHelpers.contains(id)).toList();
+    return silent.size() > heardHelpers.size() * MAX_SILENT_PER_HEARD ? silent : List.of();
   }
 
   /** The local health penalty: the number of helpers that sent no nack, or 1 if none was asked. */
