@@ -45,7 +45,7 @@ final class SimReportingNode {
   /** Runs one second. At the end of a minute, {@code load} adds that minute's requests. */
   List<Rollups.Pull> tick(long nowMillis, ReportOwners owners, Consumer<OpenMinute> load) {
     members
-        .tick(nowMillis, owners, node -> false)
+        .tick(nowMillis, owners, node -> false, node -> 0)
         .forEach(
             seen ->
                 record(seen.timeMillis(), seen.kind(), seen.subject(), seen.site(), seen.text()));

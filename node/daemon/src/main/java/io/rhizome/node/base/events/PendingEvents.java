@@ -36,22 +36,35 @@ public final class PendingEvents implements EventSink {
   /** Records an event that happened at an earlier time. */
   public synchronized void recordAt(
       long timeMillis, String kind, String subject, String site, String text, String occurrence) {
-    String unique = occurrence.isEmpty() ? observer + timeMillis + "." + recorded++ : occurrence;
+    add(describe(timeMillis, kind, subject, site, text, occurrence));
+  }
+
+  /** Records a change of the membership, with {@link MeshEvent#getAbsence its absence}. */
+  public synchronized void recordChange(
+      long timeMillis, String kind, String subject, String site, String text, long absence) {
+    add(describe(timeMillis, kind, subject, site, text, "").setAbsence(absence));
+  }
+
+  private void add(MeshEvent.Builder event) {
     if (pending.size() == MAX_PENDING) {
       pending.remove();
     }
-    pending.add(
-        MeshEvent.newBuilder()
-            .setId(Rendezvous.key(String.join("\n", kind, subject, site, unique)))
-            .setHasOccurrence(!occurrence.isEmpty())
-            .setTimeMillis(timeMillis)
-            .setKind(cut(kind, MAX_NAME_CHARS))
-            .setSubject(cut(subject, MAX_NAME_CHARS))
-            .setSite(cut(site, MAX_NAME_CHARS))
-            .setText(cut(text, MAX_TEXT_CHARS))
-            .setObserver(observer)
-            .setObserverSite(observerSite)
-            .build());
+    pending.add(event.build());
+  }
+
+  private MeshEvent.Builder describe(
+      long timeMillis, String kind, String subject, String site, String text, String occurrence) {
+    String unique = occurrence.isEmpty() ? observer + timeMillis + "." + recorded++ : occurrence;
+    return MeshEvent.newBuilder()
+        .setId(Rendezvous.key(String.join("\n", kind, subject, site, unique)))
+        .setHasOccurrence(!occurrence.isEmpty())
+        .setTimeMillis(timeMillis)
+        .setKind(cut(kind, MAX_NAME_CHARS))
+        .setSubject(cut(subject, MAX_NAME_CHARS))
+        .setSite(cut(site, MAX_NAME_CHARS))
+        .setText(cut(text, MAX_TEXT_CHARS))
+        .setObserver(observer)
+        .setObserverSite(observerSite);
   }
 
   private static String cut(String text, int maxChars) {

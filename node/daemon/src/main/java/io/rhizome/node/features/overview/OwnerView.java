@@ -121,4 +121,9 @@ final class OwnerView implements Supplier<ReportOwners> {
     return node.membership().get().member(other).map(Member::status).orElse(null)
         == Member.Status.LEFT;
   }
+
+  /** Returns 0 for a node that gossip does not know. */
+  long incarnationOf(NodeId other) {
+    return node.membership().get().member(other).map(Member::incarnation).orElse(0L);
+  }
 }

@@ -125,9 +125,15 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
       Opened state = opened();
       long now = runtime.wallMillis();
       ReportOwners owners = view.get();
-      for (MemberEvents.Observed seen : members.tick(now, owners, view::hasLeft)) {
-        events.recordAt(
-            seen.timeMillis(), seen.kind(), seen.subject(), seen.site(), seen.text(), "");
+      for (MemberEvents.Observed seen :
+          members.tick(now, owners, view::hasLeft, view::incarnationOf)) {
+        events.recordChange(
+            seen.timeMillis(),
+            seen.kind(),
+            seen.subject(),
+            seen.site(),
+            seen.text(),
+            seen.absence());
       }
       events.take().forEach(state.rollups()::addOwn);
       own.closeIfDue(Minutes.of(now)).forEach(state.rollups()::addOwn);

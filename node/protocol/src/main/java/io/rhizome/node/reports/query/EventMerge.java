@@ -4,9 +4,11 @@ package io.rhizome.node.reports.query;
 import io.rhizome.node.reports.history.EventKey;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.MeshEvent;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,38 +23,60 @@ final class EventMerge {
   /** Covers the time that news of a death takes across metered links. */
   private static final long SAME_EVENT_MILLIS = 120_000;
 
+  /** Bounds the work for a record. Gossip finds fewer absences of one node in two minutes. */
+  private static final int MAX_COMPARED = 32;
+
   private EventMerge() {}
 
-  /** An event that is kept, and the observers whose records it stands for. */
-  private record Kept(long timeMillis, Set<String> observers) {}
+  /** What the records of one event have in common. */
+  private record Content(String kind, String subject, String site, String text) {}
 
-  /** Returns each event once, oldest first. Two records of one observer are two events. */
+  /** An event that is kept, and the observers whose records it stands for. */
+  private record Kept(long timeMillis, long absence, Set<String> observers) {
+    /** A record that names no absence, such as one of release 0.4, fits any. */
+    boolean fits(MeshEvent event) {
+      return absence == event.getAbsence() || absence == 0 || event.getAbsence() == 0;
+    }
+  }
+
+  /**
+   * Returns each event once, oldest first. Two records of one observer are two events, and so are
+   * those of two absences.
+   */
   static List<MeshEvent> distinct(Collection<MeshEvent> records) {
     List<MeshEvent> sorted = new ArrayList<>(records);
     sorted.sort(
         Comparator.comparingLong(MeshEvent::getTimeMillis).thenComparing(MeshEvent::getKind));
     Set<EventKey> ids = new HashSet<>();
-    Map<List<String>, Kept> latest = new HashMap<>();
+    Map<Content, Deque<Kept>> recent = new HashMap<>();
     List<MeshEvent> events = new ArrayList<>();
     for (MeshEvent event : sorted) {
-      if (ids.add(EventKey.of(event)) && (event.getHasOccurrence() || isNew(event, latest))) {
+      if (ids.add(EventKey.of(event)) && (event.getHasOccurrence() || isNew(event, recent))) {
         events.add(event);
       }
     }
     return events;
   }
 
-  private static boolean isNew(MeshEvent event, Map<List<String>, Kept> latest) {
-    List<String> content =
-        List.of(event.getKind(), event.getSubject(), event.getSite(), event.getText());
-    Kept kept = latest.get(content);
+  private static boolean isNew(MeshEvent event, Map<Content, Deque<Kept>> recent) {
+    Deque<Kept> newestFirst =
+        recent.computeIfAbsent(
+            new Content(event.getKind(), event.getSubject(), event.getSite(), event.getText()),
+            first -> new ArrayDeque<>());
+    Kept kept =
+        newestFirst.stream()
+            .limit(MAX_COMPARED)
+            .filter(each -> each.fits(event))
+            .findFirst()
+            .orElse(null);
     if (kept != null
         && event.getTimeMillis() - kept.timeMillis() < SAME_EVENT_MILLIS
         && kept.observers().add(event.getObserver())) {
       return false;
     }
-    latest.put(
-        content, new Kept(event.getTimeMillis(), new HashSet<>(Set.of(event.getObserver()))));
+    newestFirst.addFirst(
+        new Kept(
+            event.getTimeMillis(), event.getAbsence(), new HashSet<>(Set.of(event.getObserver()))));
     return true;
   }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Turns changes of the membership into events. Not thread-safe.
@@ -46,8 +47,14 @@ public final class MemberEvents {
   private final List<Change> changes = new ArrayList<>();
   private boolean cutOff;
 
-  /** An event to record. */
-  public record Observed(long timeMillis, String kind, String subject, String site, String text) {}
+  /**
+   * An event to record.
+   *
+   * @param absence the incarnation with which a node was lost, or 0. A node returns only with a
+   *     higher one, so this tells its absences apart without a clock.
+   */
+  public record Observed(
+      long timeMillis, String kind, String subject, String site, String text, long absence) {}
 
   private enum Turn {
     DIED("node-died", "stopped answering"),
@@ -63,7 +70,7 @@ public final class MemberEvents {
     }
   }
 
-  private record Change(ReportingNode node, Turn turn, long timeMillis) {}
+  private record Change(ReportingNode node, Turn turn, long timeMillis, long absence) {}
 
   public MemberEvents(NodeId self) {
     this.self = self;
@@ -73,15 +80,24 @@ public final class MemberEvents {
    * Takes the current view, and returns the events to record. Call every second.
    *
    * @param left tests whether an absent node left of its own accord
+   * @param incarnations gives a node's incarnation in gossip, or 0 if it is unknown
    */
-  public List<Observed> tick(long nowMillis, ReportOwners owners, Predicate<NodeId> left) {
+  public List<Observed> tick(
+      long nowMillis,
+      ReportOwners owners,
+      Predicate<NodeId> left,
+      ToLongFunction<NodeId> incarnations) {
     present.removeIf(node -> owners.node(node).isEmpty());
     away.keySet().removeIf(node -> owners.node(node).isEmpty());
     outOfSight.removeIf(node -> owners.node(node).isEmpty());
-    for (String site : owners.sites()) {
-      owners.nodesAt(site).forEach(node -> follow(node, nowMillis, left));
-    }
     ReportingNode me = owners.node(self).orElse(null);
+    for (String site : owners.sites()) {
+      // A leaf is not told of every incarnation at other sites, so it would differ from its peers.
+      boolean told = me != null && (site.equals(me.site()) || !owners.isLeaf(me.site()));
+      owners
+          .nodesAt(site)
+          .forEach(node -> follow(node, nowMillis, left, told ? incarnations : any -> 0));
+    }
     if (me == null || changes.isEmpty() || !hasSettled(nowMillis)) {
       return List.of();
     }
@@ -94,13 +110,19 @@ public final class MemberEvents {
         .toList();
   }
 
-  private void follow(ReportingNode node, long nowMillis, Predicate<NodeId> left) {
+  private void follow(
+      ReportingNode node,
+      long nowMillis,
+      Predicate<NodeId> left,
+      ToLongFunction<NodeId> incarnations) {
     if (node.present()) {
-      if (present.add(node.id()) && away.remove(node.id()) != null) {
-        changes.add(new Change(node, Turn.RETURNED, nowMillis));
+      Change loss = present.add(node.id()) ? away.remove(node.id()) : null;
+      if (loss != null) {
+        changes.add(new Change(node, Turn.RETURNED, nowMillis, loss.absence()));
       }
     } else if (present.remove(node.id())) {
-      Change change = new Change(node, left.test(node.id()) ? Turn.LEFT : Turn.DIED, nowMillis);
+      Turn turn = left.test(node.id()) ? Turn.LEFT : Turn.DIED;
+      Change change = new Change(node, turn, nowMillis, incarnations.applyAsLong(node.id()));
       away.put(node.id(), change);
       changes.add(change);
     }
@@ -168,7 +190,9 @@ public final class MemberEvents {
     if (change.turn() == Turn.RETURNED && sitesAway.remove(site)) {
       events.add(ofSite(change, "site-returned", site, "is back"));
     }
-    events.add(new Observed(change.timeMillis(), change.turn().kind, node.name(), site, text));
+    events.add(
+        new Observed(
+            change.timeMillis(), change.turn().kind, node.name(), site, text, change.absence()));
     boolean empty = owners.nodesAt(site).stream().noneMatch(ReportingNode::present);
     if (change.turn() != Turn.RETURNED && empty && !site.isEmpty() && sitesAway.add(site)) {
       events.add(ofSite(change, "site-away", site, "is away: none of its nodes answers"));
@@ -176,7 +200,7 @@ public final class MemberEvents {
   }
 
   private static Observed ofSite(Change change, String kind, String site, String predicate) {
-    return new Observed(change.timeMillis(), kind, site, site, "site " + site + " " + predicate);
+    return new Observed(change.timeMillis(), kind, site, site, "site " + site + " " + predicate, 0);
   }
 
   private static String list(SortedSet<String> sites) {
