@@ -90,8 +90,7 @@ public final class StateDirectory {
   /**
    * Takes a reserve of disk space, from which files are written while the disk is full.
    *
-   * @param retryDue is called whenever {@link #retry} should be called within some seconds; must
-   *     not block
+   * @param retryDue is called whenever {@link #retry} should be called soon; must not block
    */
   public void maintain(Runnable retryDue) {
     disk.maintain(retryDue);

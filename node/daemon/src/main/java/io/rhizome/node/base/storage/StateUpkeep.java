@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Thread-safe.
  */
 public final class StateUpkeep implements AutoCloseable {
-  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** For this long after the disk has recovered, a crash still loses what waits in memory. */
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final StateDirectory state;
   private final Timers timers;
