@@ -20,7 +20,7 @@ class StateUpkeepTest {
   private final EventQueue queue = new EventQueue(time);
   private final Timers timers =
       (task, delayNanos) -> {
-        queue.at(time.nowNanos() + delayNanos, task::run);
+        queue.at(time.nowNanos() + delayNanos, task);
         return () -> {};
       };
 
