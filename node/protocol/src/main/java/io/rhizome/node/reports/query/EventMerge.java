@@ -28,7 +28,7 @@ final class EventMerge {
 
   private EventMerge() {}
 
-  /** What the records of one event have in common. */
+  /** The fields that all records of one event share. */
   private record Content(String kind, String subject, String site, String text) {}
 
   /** An event that is kept, and the observers whose records it stands for. */
