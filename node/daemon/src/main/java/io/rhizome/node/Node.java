@@ -462,8 +462,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Gives free memory back to the operating system whenever the node has become quiet. Call it only
-   * if the node has the process to itself.
+   * Gives free memory back to the operating system, mainly when the node has become quiet. Call it
+   * only if the node has the process to itself.
    */
   public void reclaimMemoryWhenQuiet() {
     shutdown.add(requests.startReclaimer(cluster.runtime));

@@ -57,7 +57,10 @@ public final class MemoryReclaimer {
     QuietPeriods.Sample before = sample();
     switch (quiet.onSample(before)) {
       case WAIT -> {}
-      case TRIM -> NativeMemory.trim();
+      case TRIM -> {
+        NativeMemory.trim();
+        quiet.onTrimmed(sample());
+      }
       case SHRINK -> {
         heap.shrink();
         NativeMemory.trim();

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * idle therefore pauses once. A node that gets a request now and then, as from a monitor, is never
  * quiet for so long. It shrinks after four minutes of such light work, between two requests.
  *
- * <p>Trimming the C heap needs no pause, so it is tried first. It is also repeated at doubling
- * intervals after a shrink, because the JIT compiler frees its memory later. Not thread-safe.
+ * <p>Trimming the C heap stops only the threads that allocate from it meanwhile, so it is tried
+ * first. It is also repeated at doubling intervals after a shrink, because the JIT compiler frees
+ * its memory later. A busy node trims whenever it has grown by 32 MiB, because glibc often fails to
+ * reuse the large aligned blocks that a model frees after each call. Not thread-safe.
  */
 final class QuietPeriods {
   /** The time between two samples. */
@@ -31,6 +33,9 @@ final class QuietPeriods {
 
   /** The growth that is worth a pause. */
   private static final long GROWTH_BYTES = 6 << 20;
+
+  /** The growth that is worth a trim under load. A trim makes calls fault their pages in again. */
+  private static final long BUSY_GROWTH_BYTES = 32 << 20;
 
   /**
    * A subsystem that closes, such as the job store, leaves garbage without growth. The end of this
@@ -69,7 +74,13 @@ final class QuietPeriods {
 
   private int settledThreads;
 
-  /** Takes the next sample. Call {@link #onShrunk} after a {@link Step#SHRINK}. */
+  /** The least memory since the last trim or shrink. */
+  private long trimmedBytes = Long.MAX_VALUE;
+
+  /**
+   * Takes the next sample. Call {@link #onTrimmed} after a trim, and {@link #onShrunk} after a
+   * shrink.
+   */
   Step onSample(Sample now) {
     boolean quiet = now.activeRequests() == 0 && didAtMost(0, now);
     boolean light = didAtMost(LIGHT_REQUESTS, now);
@@ -81,6 +92,7 @@ final class QuietPeriods {
     previous = now;
     samplesSinceShrink++;
     settledBytes = Math.min(settledBytes, now.bytes());
+    trimmedBytes = Math.min(trimmedBytes, now.bytes());
     surplusSamples = quiet && hasSurplus(now) ? surplusSamples + 1 : 0;
     lightSamples = light && hasSurplus(now) ? lightSamples + 1 : 0;
     if (surplusSamples >= SURPLUS_SAMPLES
@@ -88,11 +100,18 @@ final class QuietPeriods {
       return Step.SHRINK;
     }
     boolean trimDue = surplusSamples > 0 || Long.bitCount(samplesSinceShrink) == 1;
-    return quiet && trimDue ? Step.TRIM : Step.WAIT;
+    boolean grown = now.bytes() - trimmedBytes >= BUSY_GROWTH_BYTES;
+    return (quiet && trimDue) || grown ? Step.TRIM : Step.WAIT;
+  }
+
+  /** Records the state that a trim has left. */
+  void onTrimmed(Sample after) {
+    trimmedBytes = after.bytes();
   }
 
   /** Records the state that a shrink has left. */
   void onShrunk(Sample after) {
+    onTrimmed(after);
     previous = after;
     samplesSinceShrink = 0;
     surplusSamples = 0;

@@ -17,6 +17,7 @@ class QuietPeriodsTest {
   private long ended;
   private long collections;
   private long mib = 170;
+  private long freeMib;
   private int threads = 20;
 
   @Test
@@ -112,6 +113,31 @@ class QuietPeriodsTest {
     assertThat(pausesIn(100, () -> {})).isEmpty();
   }
 
+  @Test
+  void trimsWithoutAPauseWhileCallsLeaveFreePagesBehind() {
+    settle();
+    active = 1;
+    Runnable calls =
+        () -> {
+          mib += 12;
+          freeMib += 12;
+        };
+
+    assertThat(pausesIn(9, calls)).isEmpty();
+    assertThat(trims).containsExactly(3, 6, 9);
+    assertThat(mib).isEqualTo(SETTLED_MIB);
+  }
+
+  @Test
+  void trimsOnlyOnceUnderLoadForMemoryThatIsInUse() {
+    settle();
+    active = 1;
+    mib += 500;
+
+    assertThat(pausesIn(100, () -> {})).isEmpty();
+    assertThat(trims).containsExactly(1);
+  }
+
   private void settle() {
     assertThat(pausesIn(4, () -> {})).containsExactly(4);
     trims.clear();
@@ -125,6 +151,9 @@ class QuietPeriodsTest {
       Step step = quiet.onSample(sample());
       if (step == Step.TRIM) {
         trims.add(number);
+        mib -= freeMib;
+        freeMib = 0;
+        quiet.onTrimmed(sample());
       } else if (step == Step.SHRINK) {
         pauses.add(number);
         collections += 2;
