@@ -19,7 +19,13 @@ public final class StateUpkeep implements AutoCloseable {
   private final StateDirectory state;
   private final Timers timers;
   private final Executor blocking;
+
+  /** Set until a retry has ended, so that a disk that fails slowly holds only one thread. */
   private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  /** Whether a write has failed since the last retry began. */
+  private volatile boolean due;
+
   private volatile boolean closed;
 
   /** Takes the directory's reserve, which blocks. */
@@ -31,16 +37,32 @@ public final class StateUpkeep implements AutoCloseable {
   }
 
   private void retryLater() {
+    due = true;
     if (!closed && scheduled.compareAndSet(false, true)) {
-      var unused = timers.schedule(this::retry, RETRY_NANOS);
+      var unused = timers.schedule(this::startRetry, RETRY_NANOS);
+    }
+  }
+
+  private void startRetry() {
+    try {
+      blocking.execute(this::retry);
+    } catch (RejectedExecutionException e) {
+      endRetry();
     }
   }
 
   private void retry() {
-    scheduled.set(false);
+    due = false;
     try {
-      blocking.execute(state::retry);
-    } catch (RejectedExecutionException e) {
+      state.retry();
+    } finally {
+      endRetry();
+    }
+  }
+
+  private void endRetry() {
+    scheduled.set(false);
+    if (due) {
       retryLater();
     }
   }

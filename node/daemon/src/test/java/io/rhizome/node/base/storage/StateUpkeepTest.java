@@ -11,6 +11,8 @@ import io.rhizome.store.state.StateFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +40,26 @@ class StateUpkeepTest {
 
     assertThat(path.resolve("alerts")).hasContent("sent");
     assertThat(state.failure()).isEmpty();
+    upkeep.close();
+  }
+
+  @Test
+  void startsNoRetryUntilTheLastHasEnded(@TempDir Path path) throws IOException {
+    StateDirectory state = StateDirectory.open(path);
+    List<Runnable> retries = new ArrayList<>();
+    StateUpkeep upkeep = new StateUpkeep(state, timers, retries::add);
+    Files.createDirectories(path.resolve(".alerts.tmp/obstacle"));
+    var file = state.file("alerts", StateFormat.fetched(StateFormat.Codec.TEXT));
+    for (int second = 2; second <= 20; second += 2) {
+      file.writeEventually("sent at " + second);
+      queue.runUntil(TimeUnit.SECONDS.toNanos(second));
+    }
+    assertThat(retries).hasSize(1);
+
+    retries.get(0).run();
+    queue.runUntil(TimeUnit.SECONDS.toNanos(30));
+
+    assertThat(retries).hasSize(2);
     upkeep.close();
   }
 }
