@@ -32,10 +32,34 @@ final class EventMerge {
   private record Content(String kind, String subject, String site, String text) {}
 
   /** An event that is kept, and the observers whose records it stands for. */
-  private record Kept(long timeMillis, long absence, Set<String> observers) {
+  private static final class Kept {
+    private final long timeMillis;
+    private final Set<String> observers = new HashSet<>();
+
+    /** The absence that one of the records has named, or 0. */
+    private long absence;
+
+    Kept(MeshEvent first) {
+      timeMillis = first.getTimeMillis();
+      absence = first.getAbsence();
+      observers.add(first.getObserver());
+    }
+
     /** A record that names no absence, such as one of release 0.4, fits any. */
     boolean fits(MeshEvent event) {
       return absence == event.getAbsence() || absence == 0 || event.getAbsence() == 0;
+    }
+
+    /** Takes a record that fits, unless it is too late or its observer's second. */
+    boolean absorb(MeshEvent event) {
+      if (event.getTimeMillis() - timeMillis >= SAME_EVENT_MILLIS
+          || !observers.add(event.getObserver())) {
+        return false;
+      }
+      if (absence == 0) {
+        absence = event.getAbsence();
+      }
+      return true;
     }
   }
 
@@ -69,14 +93,10 @@ final class EventMerge {
             .filter(each -> each.fits(event))
             .findFirst()
             .orElse(null);
-    if (kept != null
-        && event.getTimeMillis() - kept.timeMillis() < SAME_EVENT_MILLIS
-        && kept.observers().add(event.getObserver())) {
+    if (kept != null && kept.absorb(event)) {
       return false;
     }
-    newestFirst.addFirst(
-        new Kept(
-            event.getTimeMillis(), event.getAbsence(), new HashSet<>(Set.of(event.getObserver()))));
+    newestFirst.addFirst(new Kept(event));
     return true;
   }
 
