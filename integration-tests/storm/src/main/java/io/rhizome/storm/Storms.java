@@ -242,6 +242,11 @@ public final class Storms implements Callable<Integer> {
         result.virtualSeconds(),
         nanos / 1e9,
         result.history());
+    if (result.passed() && strikes != null) {
+      for (int strike : result.omitted(strikes)) {
+        out.println("strike " + strike + " did not occur, so this storm did not test its fault");
+      }
+    }
     if (!result.measurements().isEmpty()) {
       out.println("fleet " + String.join(" ", result.measurements()));
     }

@@ -158,6 +158,12 @@ public final class WorldJvm {
           .toList();
     }
 
+    /** Returns the chosen strikes that did not occur. The choice 0 stands for none. */
+    List<Integer> omitted(List<Integer> chosen) {
+      List<Integer> struck = strikes();
+      return chosen.stream().filter(strike -> strike != 0 && !struck.contains(strike)).toList();
+    }
+
     /** The hash of the whole history, or empty if the world broke. */
     public String history() {
       return last("history");

@@ -115,6 +115,14 @@ final class CampaignTest {
     assertThat(replays).hasSize(Shrinking.MAX_REPLAYS);
   }
 
+  @Test
+  void aReplayKnowsTheChosenStrikesThatDidNotOccur() throws IOException {
+    WorldJvm.Result replay = result(1, 0, "strike 3 kill");
+
+    assertThat(replay.omitted(List.of(3, 99))).containsExactly(99);
+    assertThat(replay.omitted(List.of(0))).isEmpty();
+  }
+
   private WorldJvm.Result result(long seed, int status, String... lines) throws IOException {
     played.add(seed);
     return new WorldJvm.Result(

@@ -47,7 +47,7 @@ public final class Weather {
             .choice(
                 "faults",
                 faults.keySet(),
-                "check the spelling, or add the fault's activity to --activities")
+                "check the spelling and --mesh, or add the fault's activity to --activities")
             .orElse(names.subList(0, Math.max(MIN_KINDS, names.size() / 2)));
     faults.keySet().retainAll(chosen);
   }
