@@ -73,6 +73,7 @@ final class BundlesScenario implements Scenario {
       aFullDiskLeavesNothing(bundle);
       theShipTakesItAndKeepsItOverRestarts(bundle);
       aLateBundleBringsOnlyWhatHelps(early);
+      aNodeStopsWaitingForACopyThatIsGone();
       residencyBindsBothEnds();
       aReleaseGoesToo();
       theLinkReturnsAndCarriesNoModel();
@@ -199,6 +200,21 @@ final class BundlesScenario implements Scenario {
       mesh.operate(VOTER, "model", "rm", "spare");
       mesh.eventually(() -> assertThat(mesh.copies(VOTER, "spare", 1, "STORED")).isEmpty());
       assertRefused(VOTER, Files.readAllBytes(early), "it was removed from the site");
+    }
+
+    private void aNodeStopsWaitingForACopyThatIsGone() throws Exception {
+      mesh.kill(VOTER);
+      push("gone", 8);
+      sites.writeSoon(OFFICE, "gone");
+      take(FOLLOWER, write("gone", "--model", "gone")).orThrow();
+      mesh.eventually(
+          () -> assertThat(mesh.copies(FOLLOWER, "gone", 1, "READY")).contains(FOLLOWER));
+      mesh.operate(FOLLOWER, "model", "unload", "gone");
+      mesh.operate(FOLLOWER, "model", "rm", "gone");
+
+      mesh.restart(List.of(VOTER));
+
+      sites.awaitAt(SHIP, "gone");
     }
 
     private void residencyBindsBothEnds() throws Exception {

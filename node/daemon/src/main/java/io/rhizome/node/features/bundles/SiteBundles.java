@@ -345,12 +345,15 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
         throw new BundleException("the node sent another bundle");
       }
       ItemChoice choice = choose(bundle);
-      record(
-          bundle,
-          bundle.items().stream()
-              .filter(item -> choice.isAtSite(item) && choice.objection(item).isEmpty())
-              .toList(),
-          false);
+      List<Item> wanted =
+          bundle.items().stream().filter(item -> choice.objection(item).isEmpty()).toList();
+      List<Item> held = wanted.stream().filter(choice::isAtSite).toList();
+      // Gossip may bring the offer before the news of the site's copies.
+      if (wanted.stream().anyMatch(item -> !item.isRelease() && !held.contains(item))
+          && retries.postpone(offer.step())) {
+        return;
+      }
+      record(bundle, held, false);
       apply(bundle);
     } catch (ExcerptAtVoterException e) {
       retries.onFailure(
