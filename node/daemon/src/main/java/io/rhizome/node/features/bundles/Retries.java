@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The failures of some steps, and the times of their next attempts. Thread-safe. */
 final class Retries {
@@ -19,13 +17,10 @@ final class Retries {
   /** A step may fail once or twice while the site changes its gossip key. */
   private static final int QUIET_FAILURES = 3;
 
-  /** The pauses add up to 15 s, in which anti-entropy also repairs a lost update of gossip. */
-  private static final int MAX_POSTPONEMENTS = 4;
-
   private final LongSupplier nanoClock;
   private final Map<String, Failure> failures = new ConcurrentSkipListMap<>();
 
-  private record Failure(int count, long dueNanos, @Nullable Problem problem) {}
+  private record Failure(int count, long dueNanos, Problem problem) {}
 
   Retries(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -37,28 +32,14 @@ final class Retries {
   }
 
   void onFailure(String step, String summary, String remedy) {
-    pause(step, ProblemKind.BUNDLE_UNFINISHED.ofThisNode(summary, remedy));
-  }
-
-  /** Puts a step off without a problem. Returns false if it has waited long enough. */
-  boolean postpone(String step) {
-    if (attempts(step) >= MAX_POSTPONEMENTS) {
-      return false;
-    }
-    pause(step, null);
-    return true;
-  }
-
-  private void pause(String step, @Nullable Problem problem) {
-    int earlier = attempts(step);
+    Failure last = failures.get(step);
+    int earlier = last == null ? 0 : last.count();
     failures.put(
         step,
-        new Failure(earlier + 1, nanoClock.getAsLong() + PAUSE_NANOS.after(earlier), problem));
-  }
-
-  private int attempts(String step) {
-    Failure last = failures.get(step);
-    return last == null ? 0 : last.count();
+        new Failure(
+            earlier + 1,
+            nanoClock.getAsLong() + PAUSE_NANOS.after(earlier),
+            ProblemKind.BUNDLE_UNFINISHED.ofThisNode(summary, remedy)));
   }
 
   /** Forgets all other steps. */
@@ -70,7 +51,7 @@ final class Retries {
   Optional<Problem> problem() {
     return failures.values().stream()
         .filter(failure -> failure.count() > QUIET_FAILURES)
-        .flatMap(failure -> Stream.ofNullable(failure.problem()))
+        .map(Failure::problem)
         .findFirst();
   }
 }

@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,9 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   private static final Pattern ID = Pattern.compile("[0-9a-f]{12}");
   private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
   private static final String APPLYING = "policy";
+
+  /** In a small mesh, anti-entropy also repairs a lost update of gossip within this time. */
+  private static final Duration COPIES_LIMIT = Duration.ofSeconds(15);
 
   private static final StateFormat<ByteString> START =
       StateFormat.derived(new StateFormat.Codec<>(ByteString::toByteArray, ByteString::copyFrom));
@@ -70,6 +74,15 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   private final Set<Offer> refused = ConcurrentHashMap.newKeySet();
 
   private volatile Ledger ledger;
+
+  /** While a bundle waits, no other is fetched. Only rounds write it. */
+  private volatile @Nullable Waiting waiting;
+
+  /**
+   * A verified bundle that waits for the news of the site's copies, which gossip may bring after
+   * the offer.
+   */
+  private record Waiting(Offer offer, ByteString start, List<Item> missing, long endNanos) {}
 
   /** A bundle that a peer advertises. */
   private record Offer(NodeId peer, String id) {
@@ -279,6 +292,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   @Override
   public boolean hasWork() {
     return ledger.stored().getLoadsCount() > 0
+        || waiting != null
         || unapplied().isPresent()
         || !refused.containsAll(offers());
   }
@@ -290,7 +304,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
 
   @Override
   public boolean canSleep() {
-    return retries.problem().or(loads::problem).isPresent();
+    return waiting == null && retries.problem().or(loads::problem).isPresent();
   }
 
   @Override
@@ -304,9 +318,14 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     if (unapplied.isPresent() && retries.isDue(APPLYING)) {
       applyAgain(unapplied.get());
     }
+    // After a wait in vain, the bundles behind it have waited as long.
+    boolean mayWait = !endWaitIfDue();
     for (Offer offer : offers) {
-      if (!ledger.hasSeen(offer.id()) && !refused.contains(offer) && retries.isDue(offer.step())) {
-        fetch(offer);
+      if (waiting == null
+          && !ledger.hasSeen(offer.id())
+          && !refused.contains(offer)
+          && retries.isDue(offer.step())) {
+        take(offer, null, mayWait);
       }
     }
     loads.advance(ledger.stored().getLoadsList()).forEach(load -> update(now -> now.without(load)));
@@ -338,9 +357,28 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
-  private void fetch(Offer offer) {
+  /** Takes the waiting bundle if its copies show or its time is up. True if it waited in vain. */
+  private boolean endWaitIfDue() {
+    Waiting first = waiting;
+    if (first == null) {
+      return false;
+    }
+    boolean shown =
+        first.missing().stream().allMatch(item -> site.holds(item.model(), item.id(), false));
+    if (!shown && node.runtime().nanos() - first.endNanos() < 0) {
+      return false;
+    }
+    waiting = null;
+    if (!ledger.hasSeen(first.offer().id())) {
+      take(first.offer(), first.start(), false);
+    }
+    return !shown;
+  }
+
+  /** Takes an offered bundle, or lets it wait. Downloads its start if {@code known} is null. */
+  private void take(Offer offer, @Nullable ByteString known, boolean mayWait) {
     try {
-      OpenedBundle bundle = opener.open(download(offer));
+      OpenedBundle bundle = opener.open(known == null ? download(offer) : known);
       if (!bundle.head().id().equals(offer.id())) {
         throw new BundleException("the node sent another bundle");
       }
@@ -348,9 +386,11 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       List<Item> wanted =
           bundle.items().stream().filter(item -> choice.objection(item).isEmpty()).toList();
       List<Item> held = wanted.stream().filter(choice::isAtSite).toList();
-      // Gossip may bring the offer before the news of the site's copies.
-      if (wanted.stream().anyMatch(item -> !item.isRelease() && !held.contains(item))
-          && retries.postpone(offer.step())) {
+      List<Item> missing =
+          wanted.stream().filter(item -> !item.isRelease() && !held.contains(item)).toList();
+      if (mayWait && !missing.isEmpty()) {
+        long end = node.runtime().nanos() + COPIES_LIMIT.toNanos();
+        waiting = new Waiting(offer, bundle.start(), missing, end);
         return;
       }
       record(bundle, held, false);
