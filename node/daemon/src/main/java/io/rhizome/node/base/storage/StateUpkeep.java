@@ -23,7 +23,7 @@ public final class StateUpkeep implements AutoCloseable {
   /** Set until a retry has ended, so that a disk that fails slowly holds only one thread. */
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
-  /** Whether a write has failed since the last retry began. */
+  /** A retry is due if a write has failed since the last one began. */
   private volatile boolean due;
 
   private volatile boolean closed;
