@@ -180,6 +180,8 @@ public final class WorldChecks implements Scenario {
     world.network().links().loss(0.02);
     check(world, get.get().text().equals(large), "TCP repeats lost segments");
     world.network().links().loss(0);
+    checkThatTcpFollowsTheRoundTrip(
+        world, () -> http.get("http://10.2.0.1/none", "", Duration.ofMinutes(1)));
     world.network().links().cutOneWay("server", "storm");
     check(world, get.get().text().contains("Timeout"), "a link that is cut one way stalls");
     world.network().links().heal();
@@ -191,6 +193,20 @@ public final class WorldChecks implements Scenario {
     host.powerOff();
     world.pass(Duration.ofMinutes(1));
     check(world, get.get().text().contains("timed out"), "a host without power is silent");
+  }
+
+  private static void checkThatTcpFollowsTheRoundTrip(World world, Runnable smallRequest) {
+    AtomicInteger segments = new AtomicInteger();
+    world.network().links().slow("server", SECOND.toNanos());
+    world
+        .network()
+        .tap((from, to, port, bytes) -> segments.addAndGet(port == 80 && bytes > 0 ? 1 : 0));
+    for (int i = 0; i < 10; i++) {
+      segments.set(0);
+      smallRequest.run();
+    }
+    check(world, segments.get() == 1, "TCP stops repeating segments on a link that became slow");
+    world.network().links().slow("server", 0);
   }
 
   private static String failure(World.Work work) {

@@ -196,7 +196,7 @@ final class Connection {
   }
 
   /** Takes a segment, of which an empty one ends the stream, and answers it. */
-  void onSegment(long number, byte[] bytes) {
+  void onSegment(long number, byte[] bytes, long sentNanos) {
     heardNanos = Scheduler.nowNanos();
     forgotten |= closed && bytes.length > 0;
     if (forgotten) {
@@ -216,7 +216,7 @@ final class Connection {
     reply(
         other -> {
           other.heardNanos = Scheduler.nowNanos();
-          Objects.requireNonNull(other.sender).onAcknowledged(next);
+          Objects.requireNonNull(other.sender).onAcknowledged(next, sentNanos);
         });
   }
 

@@ -30,7 +30,7 @@ final class Sender {
   private final Network network = Network.current();
   private final Connection from;
   private final Connection to;
-  private final List<Segment> unacknowledged = new ArrayList<>();
+  private final List<byte[]> unacknowledged = new ArrayList<>();
   private long firstNumber;
   private int inFlight;
   private int bufferedBytes;
@@ -40,15 +40,6 @@ final class Sender {
   private int timeouts;
   private long timer;
   private boolean ended;
-
-  private static final class Segment {
-    final byte[] bytes;
-    long sentNanos;
-
-    Segment(byte[] bytes) {
-      this.bytes = bytes;
-    }
-  }
 
   Sender(Connection from, Connection to, long roundTripNanos) {
     this.from = from;
@@ -75,7 +66,7 @@ final class Sender {
         filled += length;
         source += all[source].hasRemaining() ? 0 : 1;
       }
-      unacknowledged.add(new Segment(bytes));
+      unacknowledged.add(bytes);
     }
     bufferedBytes += taken;
     transmit();
@@ -85,7 +76,7 @@ final class Sender {
   void end() {
     if (!ended) {
       ended = true;
-      unacknowledged.add(new Segment(new byte[0]));
+      unacknowledged.add(new byte[0]);
       transmit();
     }
   }
@@ -94,12 +85,12 @@ final class Sender {
   void transmit() {
     int flying = 0;
     for (int i = 0; i < inFlight; i++) {
-      flying += unacknowledged.get(i).bytes.length;
+      flying += unacknowledged.get(i).length;
     }
     int limit = Math.min(window * SEGMENT_BYTES, to.freeBytes());
     while (inFlight < unacknowledged.size() && flying < limit && !from.isForgotten()) {
-      Segment segment = unacknowledged.get(inFlight);
-      flying += segment.bytes.length;
+      byte[] segment = unacknowledged.get(inFlight);
+      flying += segment.length;
       send(firstNumber + inFlight, segment);
       if (inFlight++ == 0) {
         restartTimer();
@@ -107,32 +98,34 @@ final class Sender {
     }
   }
 
-  private void send(long number, Segment segment) {
-    segment.sentNanos = Scheduler.nowNanos();
+  private void send(long number, byte[] segment) {
+    long sentNanos = Scheduler.nowNanos();
     InetSocketAddress address = Objects.requireNonNull(from.remote());
-    OptionalLong delay = network.delay(from.host, address, false, segment.bytes.length);
+    OptionalLong delay = network.delay(from.host, address, false, segment.length);
     if (delay.isPresent() && from.hasAddress()) {
       lastArrivalNanos = Math.max(lastArrivalNanos, Scheduler.nowNanos() + delay.getAsLong());
       network.deliver(
           lastArrivalNanos - Scheduler.nowNanos(),
           from.host,
           address,
-          segment.bytes.length,
-          any -> to.onSegment(number, segment.bytes));
+          segment.length,
+          any -> to.onSegment(number, segment, sentNanos));
     }
   }
 
-  void onAcknowledged(long next) {
+  /**
+   * Takes an acknowledgement. As with TCP's timestamps, it tells when the segment that caused it
+   * was sent. A link that has become slower than the time-out would otherwise never be measured.
+   */
+  void onAcknowledged(long next, long sentNanos) {
     int count = (int) (next - firstNumber);
     if (count <= 0) {
       return;
     }
-    List<Segment> done = unacknowledged.subList(0, count);
-    if (timeouts == 0) {
-      roundTripNanos += (Scheduler.nowNanos() - done.get(count - 1).sentNanos - roundTripNanos) / 4;
-    }
+    List<byte[]> done = unacknowledged.subList(0, count);
+    roundTripNanos += (Scheduler.nowNanos() - sentNanos - roundTripNanos) / 4;
     boolean wasFull = room() <= Connection.BUFFER_BYTES / 3;
-    done.forEach(segment -> bufferedBytes -= segment.bytes.length);
+    done.forEach(segment -> bufferedBytes -= segment.length);
     done.clear();
     firstNumber = next;
     inFlight = Math.max(0, inFlight - count);
