@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reduces the records that several observers made of one event to the earliest. Stateless. */
 final class EventMerge {
@@ -33,31 +34,30 @@ final class EventMerge {
 
   /** An event that is kept, and the observers whose records it stands for. */
   private static final class Kept {
-    private final long timeMillis;
     private final Set<String> observers = new HashSet<>();
 
-    /** The absence that one of the records has named, or 0. */
-    private long absence;
+    /** The earliest record, with the absence that any has named. A later merge needs that. */
+    private MeshEvent listed;
 
     Kept(MeshEvent first) {
-      timeMillis = first.getTimeMillis();
-      absence = first.getAbsence();
+      listed = first;
       observers.add(first.getObserver());
     }
 
     /** A record that names no absence, such as one of release 0.4, fits any. */
     boolean fits(MeshEvent event) {
+      long absence = listed.getAbsence();
       return absence == event.getAbsence() || absence == 0 || event.getAbsence() == 0;
     }
 
     /** Takes a record that fits, unless it is too late or its observer's second. */
     boolean absorb(MeshEvent event) {
-      if (event.getTimeMillis() - timeMillis >= SAME_EVENT_MILLIS
+      if (event.getTimeMillis() - listed.getTimeMillis() >= SAME_EVENT_MILLIS
           || !observers.add(event.getObserver())) {
         return false;
       }
-      if (absence == 0) {
-        absence = event.getAbsence();
+      if (listed.getAbsence() == 0 && event.getAbsence() != 0) {
+        listed = listed.toBuilder().setAbsence(event.getAbsence()).build();
       }
       return true;
     }
@@ -73,16 +73,20 @@ final class EventMerge {
         Comparator.comparingLong(MeshEvent::getTimeMillis).thenComparing(MeshEvent::getKind));
     Set<EventKey> ids = new HashSet<>();
     Map<Content, Deque<Kept>> recent = new HashMap<>();
-    List<MeshEvent> events = new ArrayList<>();
+    List<Kept> events = new ArrayList<>();
     for (MeshEvent event : sorted) {
-      if (ids.add(EventKey.of(event)) && (event.getHasOccurrence() || isNew(event, recent))) {
-        events.add(event);
+      if (ids.add(EventKey.of(event))) {
+        Kept kept = event.getHasOccurrence() ? new Kept(event) : keepIfNew(event, recent);
+        if (kept != null) {
+          events.add(kept);
+        }
       }
     }
-    return events;
+    return events.stream().map(kept -> kept.listed).toList();
   }
 
-  private static boolean isNew(MeshEvent event, Map<Content, Deque<Kept>> recent) {
+  /** Returns null if a recent event absorbs the record. */
+  private static @Nullable Kept keepIfNew(MeshEvent event, Map<Content, Deque<Kept>> recent) {
     Deque<Kept> newestFirst =
         recent.computeIfAbsent(
             new Content(event.getKind(), event.getSubject(), event.getSite(), event.getText()),
@@ -94,10 +98,10 @@ final class EventMerge {
             .findFirst()
             .orElse(null);
     if (kept != null && kept.absorb(event)) {
-      return false;
+      return null;
     }
     newestFirst.addFirst(new Kept(event));
-    return true;
+    return newestFirst.getFirst();
   }
 
   /** Returns the newest distinct events. */

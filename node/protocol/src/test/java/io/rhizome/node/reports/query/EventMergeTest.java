@@ -54,6 +54,13 @@ class EventMergeTest {
   }
 
   @Test
+  void theAnswerOfARegionKeepsTheAbsenceForTheReadersMerge() {
+    List<MeshEvent> region = EventMerge.distinct(List.of(death(10, "old", 0), death(12, "one", 5)));
+
+    assertThat(listedSeconds(region.get(0), death(100, "two", 6))).containsExactly(10L, 100L);
+  }
+
+  @Test
   void recordsWithoutAnAbsenceAreToldApartByTheirObserverOrTheirTime() {
     assertThat(listedSeconds(death(10, "one", 0), death(50, "one", 0), death(170, "two", 0)))
         .containsExactly(10L, 50L, 170L);
