@@ -73,7 +73,7 @@ final class BundlesScenario implements Scenario {
       aFullDiskLeavesNothing(bundle);
       theShipTakesItAndKeepsItOverRestarts(bundle);
       aLateBundleBringsOnlyWhatHelps(early);
-      aNodeStopsWaitingForACopyThatIsGone();
+      aNodeWaitsForTheCopiesOfABundle();
       residencyBindsBothEnds();
       aReleaseGoesToo();
       theLinkReturnsAndCarriesNoModel();
@@ -202,19 +202,36 @@ final class BundlesScenario implements Scenario {
       assertRefused(VOTER, Files.readAllBytes(early), "it was removed from the site");
     }
 
-    private void aNodeStopsWaitingForACopyThatIsGone() throws Exception {
+    /** The voter gets the offer while no copy shows. One then appears, and the other never does. */
+    private void aNodeWaitsForTheCopiesOfABundle() throws Exception {
       mesh.kill(VOTER);
       push("gone", 8);
+      push("slow", 6);
       sites.writeSoon(OFFICE, "gone");
-      take(FOLLOWER, write("gone", "--model", "gone")).orThrow();
-      mesh.eventually(
-          () -> assertThat(mesh.copies(FOLLOWER, "gone", 1, "READY")).contains(FOLLOWER));
-      mesh.operate(FOLLOWER, "model", "unload", "gone");
-      mesh.operate(FOLLOWER, "model", "rm", "gone");
+      take(FOLLOWER, write("gone", "--model", "gone,slow")).orThrow();
+      for (String model : List.of("gone", "slow")) {
+        mesh.eventually(
+            () -> assertThat(mesh.copies(FOLLOWER, model, 1, "READY")).contains(FOLLOWER));
+        mesh.operate(FOLLOWER, "model", "unload", model);
+        mesh.operate(FOLLOWER, "model", "rm", model);
+      }
+      int earlierLines = mesh.log(VOTER).size();
 
       mesh.restart(List.of(VOTER));
+      mesh.world().pass(Duration.ofSeconds(3));
+      take(FOLLOWER, write("slow", "--model", "slow")).orThrow();
 
       sites.awaitAt(SHIP, "gone");
+      List<String> lines = mesh.log(VOTER).stream().skip(earlierLines).toList();
+      assertThat(lines)
+          .filteredOn(line -> line.startsWith("took bundle"))
+          .isNotEmpty()
+          .allMatch(line -> line.endsWith("and 1 items"));
+      assertThat(lines)
+          .filteredOn(line -> line.contains("no node of the site has it"))
+          .singleElement()
+          .asString()
+          .startsWith("gone version 1");
     }
 
     private void residencyBindsBothEnds() throws Exception {

@@ -81,8 +81,11 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   /**
    * A verified bundle that waits for the news of the site's copies, which gossip may bring after
    * the offer.
+   *
+   * @param offered the ids of all bundles that were offered when the wait began
    */
-  private record Waiting(Offer offer, ByteString start, List<Item> missing, long endNanos) {}
+  private record Waiting(
+      Offer offer, ByteString start, List<Item> missing, long endNanos, List<String> offered) {}
 
   /** A bundle that a peer advertises. */
   private record Offer(NodeId peer, String id) {
@@ -318,14 +321,13 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     if (unapplied.isPresent() && retries.isDue(APPLYING)) {
       applyAgain(unapplied.get());
     }
-    // After a wait in vain, the bundles behind it have waited as long.
-    boolean mayWait = !endWaitIfDue();
+    List<String> waitedLongEnough = endWaitIfDue();
     for (Offer offer : offers) {
       if (waiting == null
           && !ledger.hasSeen(offer.id())
           && !refused.contains(offer)
           && retries.isDue(offer.step())) {
-        take(offer, null, mayWait);
+        take(offer, null, !waitedLongEnough.contains(offer.id()));
       }
     }
     loads.advance(ledger.stored().getLoadsList()).forEach(load -> update(now -> now.without(load)));
@@ -357,22 +359,25 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
-  /** Takes the waiting bundle if its copies show or its time is up. True if it waited in vain. */
-  private boolean endWaitIfDue() {
+  /**
+   * Takes the waiting bundle if its copies show or its time is up. Returns the ids of the bundles
+   * that have waited for the whole time with it.
+   */
+  private List<String> endWaitIfDue() {
     Waiting first = waiting;
     if (first == null) {
-      return false;
+      return List.of();
     }
     boolean shown =
         first.missing().stream().allMatch(item -> site.holds(item.model(), item.id(), false));
     if (!shown && node.runtime().nanos() - first.endNanos() < 0) {
-      return false;
+      return List.of();
     }
     waiting = null;
     if (!ledger.hasSeen(first.offer().id())) {
       take(first.offer(), first.start(), false);
     }
-    return !shown;
+    return shown ? List.of() : first.offered();
   }
 
   /** Takes an offered bundle, or lets it wait. Downloads its start if {@code known} is null. */
@@ -390,10 +395,20 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
           wanted.stream().filter(item -> !item.isRelease() && !held.contains(item)).toList();
       if (mayWait && !missing.isEmpty()) {
         long end = node.runtime().nanos() + COPIES_LIMIT.toNanos();
-        waiting = new Waiting(offer, bundle.start(), missing, end);
+        waiting =
+            new Waiting(
+                offer, bundle.start(), missing, end, offers().stream().map(Offer::id).toList());
         return;
       }
       record(bundle, held, false);
+      for (Item item : missing) {
+        log.warn(
+            "{} version {} of bundle {} is not taken, because no node of the site has it; if it is"
+                + " needed, write a new bundle with it",
+            item.model(),
+            item.version(),
+            offer.id());
+      }
       apply(bundle);
     } catch (ExcerptAtVoterException e) {
       retries.onFailure(
