@@ -10,6 +10,7 @@ import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ final class CallPaths implements FailoverCall.Paths {
   /** Bounds the new connections of a call on paths that have not failed it. */
   private static final int MAX_MOVES = 3;
 
+  /** Bounds the wait for a path whose firewall spares only older connections. */
+  private static final int MAX_REOPENINGS = 3;
+
   private final PathDriver driver;
   private final NodeId peer;
   private final Lane lane;
@@ -34,14 +38,13 @@ final class CallPaths implements FailoverCall.Paths {
   private Status whyNone = NO_PATH;
   private int moves;
 
-  /**
-   * The first direct path on which the peer's host did not answer at all, and the start of that
-   * attempt.
-   */
+  /** The first direct path on which the peer's host did not answer at all. */
   private @Nullable PeerPath unanswered;
 
-  private long unansweredSinceNanos;
-  private boolean reopened;
+  /** The start of the latest such attempt on that path, until the path is reopened. */
+  private OptionalLong unansweredSinceNanos = OptionalLong.empty();
+
+  private int reopenings;
 
   /** The connection of the latest attempt, and the time at which the attempt began. */
   private @Nullable PeerConnection connection;
@@ -103,21 +106,21 @@ final class CallPaths implements FailoverCall.Paths {
   }
 
   /**
-   * Allows one more try of a path whose connection timed out while others on it got bytes. Its link
+   * Allows another try of a path whose connection timed out while others on it got bytes. Its link
    * may have become slower than its last measurement says.
    */
   private boolean reopenCrowdedPath(long nowNanos) {
-    PeerPath path = unanswered;
-    if (reopened || path == null) {
+    if (unansweredSinceNanos.isEmpty() || reopenings == MAX_REOPENINGS) {
       return false;
     }
-    reopened =
-        driver.pool().all().stream()
+    long waitedNanos = nowNanos - unansweredSinceNanos.getAsLong();
+    unansweredSinceNanos = OptionalLong.empty();
+    reopenings++;
+    return driver.pool().all().stream()
             .anyMatch(
                 other ->
-                    other.path().equals(path)
-                        && other.silentNanos(nowNanos) < nowNanos - unansweredSinceNanos);
-    return reopened && tried.remove(path);
+                    other.path().equals(unanswered) && other.silentNanos(nowNanos) < waitedNanos)
+        && tried.remove(unanswered);
   }
 
   private long countCircuits() {
@@ -218,7 +221,7 @@ final class CallPaths implements FailoverCall.Paths {
   public synchronized void onAnswered() {
     stopWaiting();
     if (connection != null) {
-      driver.onAnswered(connection);
+      driver.onAnswered(connection, startedNanos);
     }
   }
 
@@ -242,9 +245,11 @@ final class CallPaths implements FailoverCall.Paths {
       return;
     }
     PathFault fault = PathFault.of(status);
-    if (unanswered == null && path.isDirect() && fault == PathFault.UNREACHABLE) {
+    if (path.isDirect()
+        && fault == PathFault.UNREACHABLE
+        && (unanswered == null || unanswered.equals(path))) {
       unanswered = path;
-      unansweredSinceNanos = startedNanos;
+      unansweredSinceNanos = OptionalLong.of(startedNanos);
     }
     attempt.onLost(path);
     driver.onFailed(path, fault);

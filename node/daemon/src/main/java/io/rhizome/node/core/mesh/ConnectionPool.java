@@ -15,6 +15,7 @@ import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
+import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import java.util.List;
@@ -75,6 +76,9 @@ final class ConnectionPool implements AutoCloseable {
     Endpoint addressOf(Member firstHop);
 
     CompletableFuture<RelayTicket> openCircuit(PeerPath path);
+
+    /** Returns the link from which the time-outs of a connection derive. */
+    LinkProfile linkTo(NodeId peer);
 
     void onNewConnection();
   }
@@ -217,12 +221,13 @@ final class ConnectionPool implements AutoCloseable {
     ChannelFactory<Channel> plain = links.tunnels().sockets(loops);
     ChannelFactory<Channel> sockets =
         path.isDirect() ? plain : TicketWriter.install(plain, () -> owner.openCircuit(path));
+    Supplier<LinkProfile> link = () -> owner.linkTo(peer.id());
     return new PeerConnection(
         path,
         new PathEnds(peer, hop, view.members().get(view.self()), address),
         key.loop(),
         loops.runtime()::nanos,
-        () -> links.to(peer.id()),
+        link,
         listener == null ? owner : listener,
         connection -> {
           CallTimeouts calls =
@@ -231,6 +236,7 @@ final class ConnectionPool implements AutoCloseable {
                   () -> connection.watch(sockets.newChannel()),
                   loops,
                   path,
+                  link,
                   listener == null ? PathWatch.NONE : connection);
           return new PeerConnection.Opened(builder.build(), calls);
         });

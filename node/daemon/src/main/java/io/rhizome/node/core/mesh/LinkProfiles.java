@@ -54,13 +54,14 @@ public final class LinkProfiles {
       ChannelFactory<? extends Channel> sockets,
       EventLoops loops,
       PeerPath path,
+      Supplier<LinkProfile> profile,
       PathWatch watch) {
     LinkTraffic.Counters link = traffic.through(path.firstHop(), path.peer()).orElse(null);
     return ConnectionTimeouts.install(
         builder,
         link == null ? sockets : LinkMeter.install(builder, sockets, link, loops.runtime()::nanos),
         loops,
-        () -> to(path.peer()),
+        profile,
         watch);
   }
 

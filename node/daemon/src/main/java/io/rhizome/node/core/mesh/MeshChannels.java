@@ -13,6 +13,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.AddressChoice;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,6 +73,11 @@ public final class MeshChannels implements AutoCloseable {
   /** What is known of the links that the connections cross. */
   public LinkProfiles links() {
     return links;
+  }
+
+  /** Returns the link from which the time-outs of calls to a peer derive. */
+  public LinkProfile linkTo(NodeId peer) {
+    return driver.linkTo(peer);
   }
 
   /** The ranked paths to peers. */

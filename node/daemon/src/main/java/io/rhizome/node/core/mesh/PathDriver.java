@@ -11,6 +11,7 @@ import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.net.ConnectException;
@@ -133,8 +134,13 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     reviewWithin(EVIDENCE_NANOS);
   }
 
-  void onAnswered(PeerConnection connection) {
-    if (!table.isEmpty() && table.onAnswered(nanos(), connection.path(), connection.madeNanos())) {
+  void onAnswered(PeerConnection connection, long sentNanos) {
+    if (table.isEmpty()) {
+      return;
+    }
+    long nowNanos = nanos();
+    table.onAnswerTime(nowNanos, connection.path().peer(), sentNanos);
+    if (table.onAnswered(nowNanos, connection.path(), connection.madeNanos())) {
       reviewWithin(EVIDENCE_NANOS);
     }
   }
@@ -150,8 +156,8 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   }
 
   @Override
-  public void onLateAnswer(PeerPath path) {
-    table.onPingAnswered(nanos(), path);
+  public void onLateAnswer(PeerPath path, long sentNanos) {
+    table.onPingAnswered(nanos(), path, sentNanos);
     cancelNeedlessProbes(path, /* mayStall= */ true);
     reviewWithin(EVIDENCE_NANOS);
   }
@@ -159,6 +165,11 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   @Override
   public Trust trust(PeerPath path) {
     return table.trust(path);
+  }
+
+  @Override
+  public LinkProfile linkTo(NodeId peer) {
+    return table.link(nanos(), peer);
   }
 
   @Override
@@ -360,7 +371,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         false,
         fault -> {
           if (fault == null) {
-            onAnswered(connection);
+            onAnswered(connection, connection.madeNanos());
           } else if (table.works(path) && !table.hasWorkedSince(path, connection.madeNanos())) {
             onFailed(path, fault);
           }

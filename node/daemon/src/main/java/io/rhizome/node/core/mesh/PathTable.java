@@ -104,6 +104,7 @@ public final class PathTable {
     volatile List<PeerPath> direct = List.of();
 
     final ProbeSchedule schedule;
+    final Slowdown slowdown;
     @Nullable Setting setting;
     @Nullable Reachability reachability;
     long usedNanos;
@@ -120,6 +121,7 @@ public final class PathTable {
 
     PeerState(long nowNanos) {
       schedule = new ProbeSchedule(nowNanos);
+      slowdown = new Slowdown(nowNanos);
       doubtedUntilNanos = nowNanos;
       usedNanos = nowNanos;
       troubleNanos = nowNanos;
@@ -289,10 +291,16 @@ public final class PathTable {
     return peers.computeIfAbsent(peer, first -> new PeerState(nowNanos));
   }
 
-  /** Records that a connection was pinged. Retries avoid its link until the answer is due. */
+  /**
+   * Records that a connection was pinged. Retries and detours avoid its link until the answer is
+   * due, unless a slowdown explains the silence.
+   */
   synchronized void onPinged(long nowNanos, PeerPath path, long answerNanos) {
     if (path.isDirect()) {
-      state(nowNanos, path.peer()).doubtedUntilNanos = nowNanos + answerNanos;
+      PeerState state = state(nowNanos, path.peer());
+      if (!state.slowdown.lasts(nowNanos)) {
+        state.doubtedUntilNanos = nowNanos + answerNanos;
+      }
     }
   }
 
@@ -326,10 +334,19 @@ public final class PathTable {
   }
 
   /** Records the late answer to a ping. */
-  synchronized void onPingAnswered(long nowNanos, PeerPath path) {
+  synchronized void onPingAnswered(long nowNanos, PeerPath path, long sentNanos) {
+    state(nowNanos, path.peer()).slowdown.onLateAnswer(nowNanos, sentNanos);
     if (findings(path.peer()).get(path) instanceof Finding.Fails fails
         && fails.fault() == PathFault.SILENT) {
       state(nowNanos, path.peer()).put(path, new Finding.Works(nowNanos, Finding.Works.UNPROBED));
+    }
+  }
+
+  /** Records how long a call has waited for its answer. */
+  void onAnswerTime(long nowNanos, NodeId peer, long sentNanos) {
+    PeerState state = peers.get(peer);
+    if (state != null && state.slowdown.hasLateAnswers(nowNanos)) {
+      state.slowdown.onCallAnswered(nowNanos, sentNanos, links.apply(peer));
     }
   }
 
@@ -509,7 +526,7 @@ public final class PathTable {
     if (best.isDirect() && ranking.works(best)) {
       state.forget((path, finding) -> !path.isDirect());
     }
-    LinkProfile link = links.apply(peer.id());
+    LinkProfile link = link(nowNanos, peer.id());
     boolean down = PeerPaths.seemsDown(peer);
     if (down && link.isMetered()) {
       return Long.MAX_VALUE;
@@ -530,7 +547,7 @@ public final class PathTable {
       long nanos = state.schedule.nanosUntilDue(nowNanos, path, isDetour, link);
       if (nanos <= 0) {
         state.schedule.onStarted(nowNanos, path, isDetour, link);
-        probes.add(new Probe(path, nowNanos, !link.isMetered() || mayStall(state, path)));
+        probes.add(new Probe(path, nowNanos, needsPadding(nowNanos, state, path, link)));
       } else {
         nextNanos = Math.min(nextNanos, nanos);
       }
@@ -538,11 +555,24 @@ public final class PathTable {
     return nextNanos;
   }
 
-  /** Full packets cost 15 kB, so a metered link gets them only if its trouble recurs. */
-  private static boolean mayStall(PeerState state, PeerPath path) {
-    return state.faults > 1
-        || (state.findings.get(path) instanceof Finding.Fails fails
-            && fails.fault() == PathFault.STALLED);
+  /**
+   * Full packets cost 15 kB. A metered link gets them only if its trouble recurs, and a link whose
+   * trouble is a slowdown only after a stall.
+   */
+  private static boolean needsPadding(
+      long nowNanos, PeerState state, PeerPath path, LinkProfile link) {
+    if (state.findings.get(path) instanceof Finding.Fails fails
+        && fails.fault() == PathFault.STALLED) {
+      return true;
+    }
+    return !state.slowdown.lasts(nowNanos) && (!link.isMetered() || state.faults > 1);
+  }
+
+  /** Returns the link to a peer, as slow as its pings have lately shown it to be. */
+  LinkProfile link(long nowNanos, NodeId peer) {
+    PeerState state = peers.get(peer);
+    LinkProfile measured = links.apply(peer);
+    return state == null ? measured : state.slowdown.applyTo(nowNanos, measured);
   }
 
   /** True if the link to a peer has a price or a cap, or is thin. */

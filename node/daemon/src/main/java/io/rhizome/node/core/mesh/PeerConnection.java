@@ -85,7 +85,7 @@ final class PeerConnection implements PathWatch {
 
     void onSilent(PeerPath path);
 
-    void onLateAnswer(PeerPath path);
+    void onLateAnswer(PeerPath path, long sentNanos);
 
     Trust trust(PeerPath path);
   }
@@ -339,7 +339,8 @@ final class PeerConnection implements PathWatch {
       return;
     }
     ping = new Ping(sent.sentNanos(), sent.readNanos(), true);
-    if (open != null && open.isActive()) {
+    // A socket that still connects answers after two round trips. Erring long costs less here.
+    if (open != null && open.isOpen()) {
       open.pipeline()
           .addFirst(
               new ChannelInboundHandlerAdapter() {
@@ -347,7 +348,7 @@ final class PeerConnection implements PathWatch {
                 public void channelRead(ChannelHandlerContext context, Object bytes) {
                   context.pipeline().remove(this);
                   context.fireChannelRead(bytes);
-                  listener.onLateAnswer(path);
+                  listener.onLateAnswer(path, sent.sentNanos());
                 }
               });
     }

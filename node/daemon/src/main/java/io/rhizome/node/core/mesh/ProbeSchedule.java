@@ -15,7 +15,7 @@ final class ProbeSchedule {
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** The least time between two probes of a path, however much news there is. */
+  /** The least time between two probes of a path, unless two round trips take longer. */
   private static final long MIN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The head start of each probe over the next, as in RFC 8305. */
@@ -88,7 +88,8 @@ final class ProbeSchedule {
       latestStartNanos = nowNanos;
     }
     turn.hastened = false;
-    turn.earliestNanos = nowNanos + MIN_GAP_NANOS * (link.isMetered() ? METERED_GAP_FACTOR : 1);
+    long gapNanos = MIN_GAP_NANOS * (link.isMetered() ? METERED_GAP_FACTOR : 1);
+    turn.earliestNanos = nowNanos + Math.max(gapNanos, 2 * link.rttNanos());
     if (isDetour && ++detourProbes % PathRanking.MAX_RELAYS == 0) {
       detours.pause(nowNanos, link);
     }

@@ -63,8 +63,8 @@ class CallPathsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void connectsOnceMoreOnlyIfThePathHasCarriedOtherBytes(boolean heard, @TempDir Path dir)
+  @ValueSource(ints = {0, 1, 3, 4})
+  void connectsAgainUpToThreeTimesWhileThePathCarriesOtherBytes(int heard, @TempDir Path dir)
       throws Exception {
     try (GossipMembers nodes = new GossipMembers(dir, 1);
         EventLoops loops = NodeRuntime.system().eventLoops(1);
@@ -86,25 +86,27 @@ class CallPathsTest {
         PeerConnection other =
             Objects.requireNonNull(
                 driver.pool().get(driver.nanos(), PeerPath.direct(id(2), address), Lane.CONTROL));
-        assertThat(paths.next(() -> {})).isNotNull();
+        var unused = other.channel().getState(true);
+        int attempts = 0;
 
-        if (heard) {
-          sendAByte(peer, other);
-          paths.onFailed(timedOut);
-          assertThat(paths.next(() -> {})).isNotNull();
+        try (Socket accepted = peer.accept()) {
+          for (; attempts < 9 && paths.next(() -> {}) != null; attempts++) {
+            if (attempts < heard) {
+              sendAByte(accepted, other);
+            }
+            paths.onFailed(timedOut);
+          }
         }
-        paths.onFailed(timedOut);
-        assertThat(paths.next(() -> {})).isNull();
+
+        assertThat(attempts).isEqualTo(1 + Math.min(heard, 3));
       }
     }
   }
 
-  private static void sendAByte(ServerSocket peer, PeerConnection connection) throws IOException {
+  /** TLS waits for the five bytes of a record's header, so four leave the connection open. */
+  private static void sendAByte(Socket accepted, PeerConnection connection) throws IOException {
     long before = connection.readNanos();
-    var unused = connection.channel().getState(true);
-    try (Socket accepted = peer.accept()) {
-      accepted.getOutputStream().write(0);
-      await().until(() -> connection.readNanos() != before);
-    }
+    accepted.getOutputStream().write(0);
+    await().until(() -> connection.readNanos() != before);
   }
 }

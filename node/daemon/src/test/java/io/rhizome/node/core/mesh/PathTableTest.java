@@ -149,12 +149,110 @@ class PathTableTest {
   void aLateAnswerToAPingKeepsThePathAndCostsNoProbe() {
     metered = true;
     for (int i = 0; i < 60; i++) {
-      table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
-      table.onPingAnswered(nowNanos, DIRECT);
+      answerLate(1_200);
       pass(1);
       assertThat(paths()).containsExactly(DIRECT);
     }
     assertThat(probed).isEmpty();
+  }
+
+  private void answerLate(long millis) {
+    long sentNanos = nowNanos;
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    nowNanos += millis * MILLI;
+    table.onPingAnswered(nowNanos, DIRECT, sentNanos);
+  }
+
+  private long rttMillis() {
+    return table.link(nowNanos, id(2)).rttNanos() / MILLI;
+  }
+
+  @Test
+  void repeatedLateAnswersLengthenTheRoundTripWithinABoundAndForTenSeconds() {
+    answerLate(700);
+    assertThat(rttMillis()).isEqualTo(1);
+    answerLate(900);
+    assertThat(rttMillis()).isEqualTo(900);
+    assertThat(table.link(nowNanos, id(3)).rttNanos()).isEqualTo(MILLI);
+    answerLate(6_000);
+    pass(9);
+    assertThat(rttMillis()).isEqualTo(1_000);
+
+    pass(1);
+    assertThat(rttMillis()).isEqualTo(1);
+    answerLate(700);
+    assertThat(rttMillis()).isEqualTo(1);
+  }
+
+  @Test
+  void theLateAnswersAtTheEndOfAnOutageAreNoSlowdown() {
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    for (int connection = 0; connection < 3; connection++) {
+      nowNanos += 2_000 * MILLI;
+      table.onPingAnswered(nowNanos, DIRECT, connection * 500 * MILLI);
+    }
+
+    assertThat(rttMillis()).isEqualTo(1);
+  }
+
+  @Test
+  void outagesWithAQuickCallBetweenThemAreNoSlowdown() {
+    for (int outage = 0; outage < 3; outage++) {
+      answerLate(1_500);
+      assertThat(rttMillis()).isEqualTo(1);
+      table.onAnswerTime(nowNanos, id(2), nowNanos - 5 * MILLI);
+    }
+  }
+
+  @Test
+  void onlyAQuickCallEndsASlowdown() {
+    answerLate(800);
+    answerLate(800);
+
+    table.onAnswerTime(nowNanos, id(2), nowNanos - 700 * MILLI);
+    assertThat(rttMillis()).isEqualTo(800);
+    table.onAnswerTime(nowNanos, id(2), nowNanos - 5 * MILLI);
+    assertThat(rttMillis()).isEqualTo(1);
+  }
+
+  @Test
+  void aPingOnASlowLinkDoesNotKeepDetoursOffIt() {
+    answerLate(800);
+    answerLate(800);
+
+    table.onPinged(nowNanos, DIRECT, 1_650 * MILLI);
+
+    assertThat(table.isInDoubt(nowNanos, id(2))).isFalse();
+  }
+
+  @Test
+  void aPathThatHasStalledKeepsItsFullProbesDuringASlowdown() {
+    faults.put(DIRECT, PathFault.STALLED);
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    pass(1);
+    answerLate(800);
+    answerLate(800);
+
+    assertThat(rttMillis()).isEqualTo(800);
+    assertThat(tick())
+        .filteredOn(probe -> probe.path().equals(DIRECT))
+        .singleElement()
+        .matches(Probe::padded);
+  }
+
+  @Test
+  void aLinkThatHasSlowedDownGetsFewAndSmallProbes() {
+    answerLate(1_000);
+    answerLate(1_000);
+    List<Probe> probes = new ArrayList<>();
+
+    for (int i = 0; i < 60; i++) {
+      table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+      probes.addAll(tick());
+    }
+
+    assertThat(probes).noneMatch(Probe::padded).hasSizeLessThanOrEqualTo(4);
+    assertThat(probes).filteredOn(probe -> probe.path().equals(DIRECT)).hasSize(2);
   }
 
   @Test

@@ -98,7 +98,13 @@ final class GossipDialler {
         ConnectionTimeouts.install(
             builder, () -> unmetered = sockets.newChannel(), loops, this::link, PathWatch.NONE);
       } else {
-        links.equip(builder, sockets, loops, PeerPath.direct(wanted, at), PathWatch.NONE);
+        links.equip(
+            builder,
+            sockets,
+            loops,
+            PeerPath.direct(wanted, at),
+            () -> links.to(wanted),
+            PathWatch.NONE);
       }
       this.channel = builder.build();
       this.loop = loop;

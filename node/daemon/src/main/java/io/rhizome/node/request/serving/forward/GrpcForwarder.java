@@ -183,7 +183,7 @@ public final class GrpcForwarder implements Forwarder {
 
   @Override
   public long allowanceNanos(NodeId peer) {
-    return channels.links().to(peer).allow(Duration.ZERO).toNanos();
+    return channels.linkTo(peer).allow(Duration.ZERO).toNanos();
   }
 
   @Override
