@@ -41,7 +41,7 @@ final class CallPaths implements FailoverCall.Paths {
   /** The first direct path on which the peer's host did not answer at all. */
   private @Nullable PeerPath unanswered;
 
-  /** The start of the latest such attempt on that path, until the path is reopened. */
+  /** The start of the latest unanswered attempt on that path, until the path is reopened. */
   private OptionalLong unansweredSinceNanos = OptionalLong.empty();
 
   private int reopenings;

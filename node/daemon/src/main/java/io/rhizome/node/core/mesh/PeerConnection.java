@@ -339,7 +339,7 @@ final class PeerConnection implements PathWatch {
       return;
     }
     ping = new Ping(sent.sentNanos(), sent.readNanos(), true);
-    // A socket that still connects answers after two round trips. Erring long costs less here.
+    // A socket that still connects answers after two round trips, which overstates a slowdown.
     if (open != null && open.isOpen()) {
       open.pipeline()
           .addFirst(

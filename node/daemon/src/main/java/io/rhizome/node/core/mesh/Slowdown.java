@@ -25,6 +25,8 @@ final class Slowdown {
 
   private long firstAnswerNanos;
   private volatile long endNanos;
+
+  /** The delay of the latest late answer that counts; 0 if none does. */
   private volatile long rttNanos;
 
   Slowdown(long nowNanos) {
