@@ -189,7 +189,7 @@ class PathTableTest {
     table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
     for (int connection = 0; connection < 3; connection++) {
       nowNanos += 2_000 * MILLI;
-      table.onPingAnswered(nowNanos, DIRECT, connection * 500 * MILLI);
+      table.onPingAnswered(nowNanos, DIRECT, connection * 500L * MILLI);
     }
 
     assertThat(rttMillis()).isEqualTo(1);
