@@ -158,6 +158,16 @@ public interface Executor extends AutoCloseable {
     }
   }
 
+  /**
+   * The division of the time from a request's start to its response. If parts ran side by side,
+   * preparation and model share the elapsed time in proportion to their work.
+   *
+   * @param waitNanos the time in which none of its parts ran, because they gave way to other work
+   * @param preparationNanos the time for decoding, tokenizing and converting outputs
+   * @param modelNanos the time in the model's runtime
+   */
+  record Times(long waitNanos, long preparationNanos, long modelNanos) {}
+
   /** Receives the responses and outcome of a request. */
   interface Responses {
     /** Called when a worker starts the request. */
@@ -165,6 +175,9 @@ public interface Executor extends AutoCloseable {
 
     /** Called before the response if the model read only a part of the texts at these indexes. */
     default void onTruncated(List<Integer> texts) {}
+
+    /** Called before the response by an executor that measures these times. */
+    default void onTimed(Times times) {}
 
     /** Delivers the requested outputs, in manifest order. */
     void onResponse(List<Tensor> outputs);
