@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Converts one model to ONNX, and records the original's answers for varied inputs.
 
-    convert.py KIND SOURCE OUT [--trust-code] [--any-version]
+    convert.py KIND SOURCE OUT [--trust-code] [--any-version] [--samples FILE]
 
 The command line of Rhizome runs this script, and compares those answers with a node's. The script writes:
 
     OUT/model/model.onnx   and beside it the files that the model's task needs
-    OUT/cases/NN.json      inputs with the original's answers; the first is signed with the model
+    OUT/cases/NNNN.json    inputs with the original's answers; the first is signed with the model
     OUT/result.json        the outcome: "converted", "lacking" if this Python needs a package, or "failed"
 """
 
@@ -103,8 +103,9 @@ def main() -> None:
     parser.add_argument("out", type=Path)
     parser.add_argument("--trust-code", action="store_true")
     parser.add_argument("--any-version", action="store_true")
+    parser.add_argument("--samples", type=Path)
     given = parser.parse_args()
-    result = run(given.kind, Job(given.source, given.out, given.trust_code, given.any_version))
+    result = run(given.kind, Job(given.source, given.out, given.trust_code, given.any_version, given.samples))
     (given.out / "result.json").write_text(json.dumps(result), encoding="utf-8")
 
 

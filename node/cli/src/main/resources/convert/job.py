@@ -37,10 +37,14 @@ class LackingError(Exception):
 
 
 class Job:
-    def __init__(self, source: Path, out: Path, trusts_code: bool, takes_any_version: bool) -> None:
+    def __init__(
+        self, source: Path, out: Path, trusts_code: bool, takes_any_version: bool, samples: Path | None = None
+    ) -> None:
         self.source = source
         self.trusts_code = trusts_code
         self.takes_any_version = takes_any_version
+        # The user's own inputs.
+        self.samples = samples
         self.folder = out / "model"
         self.onnx_file = self.folder / "model.onnx"
         # The original's library with its version, and what the user should know.
@@ -63,7 +67,7 @@ class Job:
             "outputs": [encode(name, value) for name, value in outputs.items()],
             "tolerance": tolerance,
         }
-        (self._cases / f"{self._count:02}.json").write_text(json.dumps(case), encoding="utf-8")
+        (self._cases / f"{self._count:04}.json").write_text(json.dumps(case), encoding="utf-8")
         self._count += 1
 
 

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a model to ONNX. Uses the first Python that has the packages: the user's own, or else a
@@ -45,6 +46,7 @@ public final class Converter {
   private final Path log;
   private final String chosenPython;
   private final boolean trustsCode;
+  private final @Nullable Path samples;
   private final Programs programs;
   private final Consumer<String> report;
 
@@ -54,22 +56,30 @@ public final class Converter {
    * @param cache the folder for environments, and for the log of the last conversion
    * @param chosenPython the only interpreter to use; empty to find one
    * @param trustsCode true if the user lets even a model that looks like data run code
+   * @param samples the user's own inputs, which the original answers too
    * @param report receives lines for the user
    */
-  public Converter(Path cache, String chosenPython, boolean trustsCode, Consumer<String> report) {
-    this(cache, chosenPython, trustsCode, Programs.loggingTo(logIn(cache)), report);
+  public Converter(
+      Path cache,
+      String chosenPython,
+      boolean trustsCode,
+      @Nullable Path samples,
+      Consumer<String> report) {
+    this(cache, chosenPython, trustsCode, samples, Programs.loggingTo(logIn(cache)), report);
   }
 
   Converter(
       Path cache,
       String chosenPython,
       boolean trustsCode,
+      @Nullable Path samples,
       Programs programs,
       Consumer<String> report) {
     this.cache = cache;
     this.log = logIn(cache);
     this.chosenPython = chosenPython;
     this.trustsCode = trustsCode;
+    this.samples = samples;
     this.programs = programs;
     this.report = report;
   }
@@ -195,6 +205,9 @@ public final class Converter {
     }
     if (!chosenPython.isEmpty()) {
       command.add("--any-version");
+    }
+    if (samples != null) {
+      command.add("--samples=" + samples.toAbsolutePath());
     }
     int status = programs.run(command, variables);
     Path result = output(work).resolve("result.json");

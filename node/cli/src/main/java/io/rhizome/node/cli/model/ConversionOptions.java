@@ -6,7 +6,9 @@ import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for models that are converted before the push. */
@@ -23,6 +25,20 @@ final class ConversionOptions {
       description =
           "The Python that converts (default: python3 if it has the packages, or else a cached environment).")
   String python = "";
+
+  @Option(
+      names = "--samples",
+      paramLabel = "FILE",
+      description =
+          "Your own inputs, which join a conversion's check: a text on each line, a folder of images or recordings, or a table's rows as CSV.")
+  @Nullable Path samples;
+
+  /** Fails before a long download or conversion if the options cannot work. */
+  void validate() {
+    if (samples != null && !Files.isReadable(samples)) {
+      throw new ConfigException("--samples " + samples + ": no such file, or not readable");
+    }
+  }
 
   /** Returns if the model is only data or the user agrees to run its code. Asks in a terminal. */
   void requireConsent(Original original) {
@@ -41,6 +57,6 @@ final class ConversionOptions {
     String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
     Path root =
         cache.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(cache);
-    return new Converter(root.resolve("rhizome"), python, trustCode, err::println);
+    return new Converter(root.resolve("rhizome"), python, trustCode, samples, err::println);
   }
 }

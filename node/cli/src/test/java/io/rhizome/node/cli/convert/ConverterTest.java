@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ class ConverterTest {
   private final List<String> said = new ArrayList<>();
   private final Set<String> failing = new HashSet<>();
   private boolean trustsCode;
+  private @Nullable Path samples;
   private String ofOwnPython = LACKING;
   private UnaryOperator<String> ofRequirements = requirements -> CONVERTED;
 
@@ -58,7 +60,8 @@ class ConverterTest {
 
   private Conversion convert(String python) throws Exception {
     Original original = Original.ofFile(Path.of("trees.json"), ModelFormat.XGBOOST).orElseThrow();
-    return new Converter(cache, python, trustsCode, this::run, said::add).convert(original, work);
+    return new Converter(cache, python, trustsCode, samples, this::run, said::add)
+        .convert(original, work);
   }
 
   private long installs() {
@@ -98,6 +101,15 @@ class ConverterTest {
     convert("");
 
     assertThat(commands).last().asString().contains("--trust-code");
+  }
+
+  @Test
+  void passesOnTheRowsOfATable() throws Exception {
+    samples = work.resolve("rows.csv");
+
+    convert("");
+
+    assertThat(commands).last().asString().contains("--samples=" + samples);
   }
 
   @Test
