@@ -38,6 +38,8 @@ record EncodedImage(
   enum Coding {
     PNG("PNG"),
     JPEG("JPEG"),
+    /** A sequential JPEG with a scan for each colour. */
+    PLANAR_JPEG("JPEG"),
     PROGRESSIVE_JPEG("JPEG"),
     LOSSY_WEBP("WebP"),
     LOSSLESS_WEBP("WebP"),
@@ -87,10 +89,15 @@ record EncodedImage(
     return coding.format;
   }
 
+  boolean isJpeg() {
+    return coding == Coding.JPEG
+        || coding == Coding.PLANAR_JPEG
+        || coding == Coding.PROGRESSIVE_JPEG;
+  }
+
   /** True for a JPEG of four inks, coded as CMYK or as YCCK. */
   boolean isCmyk() {
-    return (coding == Coding.JPEG || coding == Coding.PROGRESSIVE_JPEG)
-        && pixelBytes == CmykColours.INKS;
+    return isJpeg() && pixelBytes == CmykColours.INKS;
   }
 
   EncodedImage withoutOrientation() {

@@ -108,12 +108,13 @@ final class JpegFile {
       throw new ImageException("a damaged JPEG: it has no image");
     }
     keep(at - 2, at);
+    boolean planar =
+        frame.coding() == Coding.JPEG && (scans > 1 || scanComponents < frame.components());
+    Coding coding = planar ? Coding.PLANAR_JPEG : frame.coding();
     EncodedImage image =
         new EncodedImage(
-            file, frame.coding(), frame.width(), frame.height(), frame.components(), orientation);
-    if (image.coding() == Coding.JPEG
-        && (scans > 1 || scanComponents < frame.components())
-        && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
+            file, coding, frame.width(), frame.height(), frame.components(), orientation);
+    if (planar && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
       // The decoder would hold all coefficients outside the heap.
       throw new ImageException("a large JPEG with a scan for each colour: save it again");
     }
@@ -184,8 +185,23 @@ final class JpegFile {
   /** Goes to the next marker that is not part of coded data. */
   private void skipScan() throws ImageException {
     while (unsigned(at, 1) != 0xff || isCoded(unsigned(at + 1, 1))) {
-      at++;
+      at = skipPlainBytes(at + 1);
     }
+  }
+
+  /** Returns the position of the next 0xff, or one near the end. Tests eight bytes at once. */
+  private int skipPlainBytes(int from) {
+    int position = from;
+    for (; position <= bytes.limit() - Long.BYTES; position += Long.BYTES) {
+      long word = bytes.getLong(position);
+      // Adding 1 to a byte's lower seven bits sets its highest one only if all seven were set.
+      long found =
+          ((word & 0x7f7f7f7f7f7f7f7fL) + 0x0101010101010101L) & word & 0x8080808080808080L;
+      if (found != 0) {
+        return position + Long.numberOfLeadingZeros(found) / Byte.SIZE;
+      }
+    }
+    return position;
   }
 
   /** Returns whether the byte after 0xff belongs to a scan: it is stuffing or a restart marker. */

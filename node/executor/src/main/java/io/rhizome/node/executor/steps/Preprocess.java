@@ -4,6 +4,7 @@ package io.rhizome.node.executor.steps;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
+import java.awt.Rectangle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
@@ -33,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray, colour or CMYK, baseline or
  * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
  * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
- * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is decoded
- * in strips; see {@link StripPixels}.
+ * blended, and of 16 bits the upper 8 count. Most JPEGs are resized while they are decoded; see
+ * {@link StreamedJpeg}. Another image that is too large for the memory is decoded in strips; see
+ * {@link StripPixels}.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
@@ -193,12 +195,13 @@ public final class Preprocess {
       ByteBuffer elements = lease.buffer((int) (images.size() * elementBytes(seen)));
       FloatBuffer samples = elements.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
       for (int i = 0; i < parsed.size(); i++) {
-        ImageSize scaled = scaling.scaled(sizes.get(i), library);
+        Resampling.Target target = scaling.target(sizes.get(i), library);
         EncodedImage image = parsed.get(i);
         if (image.coding() == EncodedImage.Coding.RAW && scaling.letterbox() != null) {
-          putFramed(new YuvPixels(YuvImage.parse(image.file()), scaled, rgb), seen, samples);
+          putFramed(
+              new YuvPixels(YuvImage.parse(image.file()), target.scaled(), rgb), seen, samples);
         } else {
-          put(scaled(first + i, image, stripBytes, scaled), scaled, samples);
+          put(scaled(first + i, image, stripBytes, target), target.kept(), seen, samples);
         }
       }
       lease.keep(elements.capacity());
@@ -251,7 +254,11 @@ public final class Preprocess {
     for (EncodedImage image : images) {
       all += image.decodedBytes();
       long scaled = elementBytes(scaling.scaled(ImageSize.of(image), library));
-      most = Math.max(most, StripPixels.workingBytes(image, stripBytes) + scaled);
+      long working =
+          isStreamed(image)
+              ? StreamedJpeg.workingBytes(image)
+              : StripPixels.workingBytes(image, stripBytes);
+      most = Math.max(most, working + scaled);
     }
     if (all > MAX_DECODED_BYTES) {
       throw new ImageException(
@@ -269,14 +276,24 @@ public final class Preprocess {
     }
   }
 
-  /** Decodes an image, turns it upright and scales it. */
-  private float[][] scaled(int index, EncodedImage image, long stripBytes, ImageSize size)
+  private boolean isStreamed(EncodedImage image) {
+    return scaling.letterbox() == null && StreamedJpeg.supports(image);
+  }
+
+  /** Decodes an image, turns it upright, scales it and crops it. */
+  private float[][] scaled(int index, EncodedImage image, long stripBytes, Resampling.Target target)
       throws ImageException {
     try {
       if (image.coding() == EncodedImage.Coding.RAW) {
-        return YuvPixels.resize(YuvImage.parse(image.file()), size, scaling.filter(), rgb);
+        return YuvPixels.resize(YuvImage.parse(image.file()), target, rgb);
       }
-      return scaling.apply(StripPixels.of(image, stripBytes, rgb), size.height(), size.width());
+      if (isStreamed(image)) {
+        return StreamedJpeg.resize(image, target, rgb);
+      }
+      Pixels pixels = StripPixels.of(image, stripBytes, rgb);
+      return scaling.letterbox() == null
+          ? Resampling.resize(pixels, target)
+          : NeighbourResampling.resize(pixels, target.scaled().height(), target.scaled().width());
     } catch (ImageException e) {
       throw e.ofImage(index);
     }
@@ -316,13 +333,12 @@ public final class Preprocess {
     }
   }
 
-  /** Writes the upright image, cropped or framed, row by row. */
-  private void put(float[][] channels, ImageSize scaled, FloatBuffer into) {
-    ImageSize seen = scaling.croppedSize(scaled);
-    int height = scaled.height();
-    int width = scaled.width();
-    int top = origin(height - seen.height());
-    int left = origin(width - seen.width());
+  /** Writes the kept pixels row by row. A letterbox has them in its middle. */
+  private void put(float[][] channels, Rectangle kept, ImageSize seen, FloatBuffer into) {
+    int height = kept.height;
+    int width = kept.width;
+    int top = (height - seen.height()) / 2;
+    int left = (width - seen.width()) / 2;
     int outer = channelsFirst ? channels.length : 1;
     int inner = channelsFirst ? 1 : channels.length;
     float[] line = new float[seen.width() * inner];
@@ -343,11 +359,6 @@ public final class Preprocess {
         into.put(line);
       }
     }
-  }
-
-  /** Returns the position in the image where a crop begins. That of a letterbox is negative. */
-  private int origin(int excess) {
-    return scaling.letterbox() == null ? library.cropOffset(excess) : excess / 2;
   }
 
   /** Accumulates the steps. Folds scale and normalize into one factor and offset per channel. */

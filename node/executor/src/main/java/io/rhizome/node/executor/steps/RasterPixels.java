@@ -2,12 +2,18 @@
 package io.rhizome.node.executor.steps;
 
 import java.awt.Rectangle;
+import java.awt.Transparency;
+import java.awt.color.ColorSpace;
 import java.awt.image.BufferedImage;
+import java.awt.image.ComponentColorModel;
 import java.awt.image.ComponentSampleModel;
 import java.awt.image.DataBuffer;
 import java.awt.image.DataBufferByte;
 import java.awt.image.IndexColorModel;
+import java.awt.image.PixelInterleavedSampleModel;
 import java.awt.image.Raster;
+import java.awt.image.SampleModel;
+import java.awt.image.WritableRaster;
 import java.io.IOException;
 import java.util.Iterator;
 import javax.imageio.ImageIO;
@@ -86,13 +92,61 @@ final class RasterPixels implements Pixels {
       }
       return new RasterPixels(image, decoded, rgb);
     } catch (IOException | RuntimeException e) {
-      // The decoders throw various runtime exceptions for malformed files.
-      throw new ImageException("a damaged %s: %s".formatted(image.format(), e.getMessage()), e);
+      throw damaged(image, e);
     }
+  }
+
+  /** Decodes a gray or colour JPEG into a raster of its size, which has the {@link #jpegLayout}. */
+  static void decodeInto(EncodedImage image, WritableRaster destination) throws ImageException {
+    try {
+      read(image, image.bounds(), 1, () -> {}, destination);
+    } catch (IOException | RuntimeException e) {
+      throw damaged(image, e);
+    }
+  }
+
+  /** The decoders also throw various runtime exceptions for malformed files. */
+  private static ImageException damaged(EncodedImage image, Exception cause) {
+    return new ImageException(
+        "a damaged %s: %s".formatted(image.format(), cause.getMessage()), cause);
+  }
+
+  /**
+   * Returns the layout of the decoder's own rows. By default, ImageIO would reorder each to BGR.
+   */
+  static SampleModel jpegLayout(int width, int height, int channels) {
+    int[] offsets = channels == 1 ? new int[] {0} : new int[] {0, 1, 2};
+    return new PixelInterleavedSampleModel(
+        DataBuffer.TYPE_BYTE, width, height, channels, width * channels, offsets);
+  }
+
+  private static BufferedImage asImage(WritableRaster raster) {
+    ColorSpace space =
+        ColorSpace.getInstance(raster.getNumBands() == 1 ? ColorSpace.CS_GRAY : ColorSpace.CS_sRGB);
+    var colours =
+        new ComponentColorModel(space, false, false, Transparency.OPAQUE, DataBuffer.TYPE_BYTE);
+    return new BufferedImage(colours, raster, false, null);
   }
 
   /** Reads every {@code step}th row and column of a region with ImageIO. */
   static Decoded read(EncodedImage image, Rectangle region, int step, Runnable beforeRead)
+      throws IOException, ImageException {
+    WritableRaster destination = null;
+    if (image.isJpeg() && !image.isCmyk()) {
+      int width = EncodedImage.reduce(region.width, step);
+      int height = EncodedImage.reduce(region.height, step);
+      destination =
+          Raster.createWritableRaster(jpegLayout(width, height, image.pixelBytes()), null);
+    }
+    return read(image, region, step, beforeRead, destination);
+  }
+
+  private static Decoded read(
+      EncodedImage image,
+      Rectangle region,
+      int step,
+      Runnable beforeRead,
+      @Nullable WritableRaster destination)
       throws IOException, ImageException {
     Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
     if (!readers.hasNext()) {
@@ -106,6 +160,7 @@ final class RasterPixels implements Pixels {
       ImageReadParam sampling = reader.getDefaultReadParam();
       sampling.setSourceSubsampling(step, step, 0, 0);
       sampling.setSourceRegion(region.equals(image.bounds()) ? null : region);
+      sampling.setDestination(destination == null ? null : asImage(destination));
       // Java 17 has no colour model for CMYK, so those samples are read as they are coded.
       Decoded decoded =
           image.isCmyk()
@@ -216,8 +271,12 @@ final class RasterPixels implements Pixels {
       into[1][x] = green;
       into[2][x] = blue;
     } else {
-      // ITU-R BT.601 luma in 16-bit fixed point, rounded, as Pillow's convert("L") has it.
-      into[0][x] = (red * 19595 + green * 38470 + blue * 7471 + 0x8000) >> 16;
+      into[0][x] = luma(red, green, blue);
     }
+  }
+
+  /** ITU-R BT.601 luma in 16-bit fixed point, rounded, as Pillow's convert("L") has it. */
+  static int luma(int red, int green, int blue) {
+    return (red * 19595 + green * 38470 + blue * 7471 + 0x8000) >> 16;
   }
 }

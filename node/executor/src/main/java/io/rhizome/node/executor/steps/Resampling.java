@@ -1,22 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.awt.Rectangle;
 import java.util.List;
 
 /**
  * Resizes images with antialiasing: the filter widens as the image shrinks. The samples equal those
  * of Pillow 13's {@code resize}: one pass scales the rows and another the columns, and each rounds
  * to 8 bits. An image of the target size stays bit-identical.
+ *
+ * <p>An instance takes the rows of one image as they are stored, so it can follow a decoder. It
+ * computes only the pixels that the crop keeps, and turns only those upright. Not thread-safe.
  */
-final class Resampling {
-  private static final int BRIGHTEST = 255;
+final class Resampling implements RowSink {
+  private final Orientation orientation;
+  private final Rectangle kept;
 
-  /** The binary places of a weight. A weighted sum of 8-bit samples then fits in an int. */
-  private static final int PLACES = 22;
+  /** The weights along a stored row, and along a stored column. */
+  private final FilterWeights across;
 
-  private Resampling() {}
+  private final FilterWeights down;
+  private final RowSink passes;
+
+  /** The part of the current row that the crop needs. */
+  private final byte[] needed;
+
+  private final float[][] result;
+  private int rowsTaken;
+  private int rowsStored;
+
+  /** The size that an upright image is scaled to, and the part of that which is kept. */
+  record Target(ImageSize scaled, Rectangle kept, Filter filter) {}
 
   /** The weight of a pixel, by its distance in pixels of the smaller image. */
   enum Filter {
@@ -52,166 +66,92 @@ final class Resampling {
     abstract double weight(double distance);
   }
 
-  /** The image at that size: {@code [channel][y * width + x]}, 0 to 255. Reads each row once. */
-  static float[][] resize(Pixels image, int height, int width, Filter filter)
-      throws ImageException {
-    Weights across = Weights.of(image.width(), width, filter);
-    Weights down = Weights.of(image.height(), height, filter);
+  /** Prepares for an image of that upright size, with 1 or 3 channels. */
+  Resampling(ImageSize size, Orientation orientation, int channels, Target target) {
+    this.orientation = orientation;
+    kept = target.kept();
+    int height = target.scaled().height();
+    int width = target.scaled().width();
+    FilterWeights columns =
+        new FilterWeights(
+            size.width(),
+            width,
+            kept.x,
+            kept.width,
+            target.filter(),
+            orientation.reversesColumns());
+    FilterWeights rows =
+        new FilterWeights(
+            size.height(),
+            height,
+            kept.y,
+            kept.height,
+            target.filter(),
+            orientation.reversesRows());
+    across = orientation.swapsSides() ? rows : columns;
+    down = orientation.swapsSides() ? columns : rows;
+    needed = new byte[across.inputs() * channels];
+    result = new float[channels][kept.height * kept.width];
     // The order changes the rounding. Pillow scales the height first if that shrinks far more.
-    boolean downFirst = image.height() - height > Math.max(0, 2 * (image.width() - width));
-    float[][] resized = new float[image.channels()][height * width];
-    RowSink[] passes = new RowSink[image.channels()];
-    for (int c = 0; c < passes.length; c++) {
-      RowSink result = storeIn(resized[c]);
-      passes[c] =
-          downFirst
-              ? new VerticalPass(down, horizontalPass(across, result))
-              : horizontalPass(across, new VerticalPass(down, result));
+    boolean heightFirst = size.height() - height > Math.max(0, 2 * (size.width() - width));
+    if (heightFirst == orientation.swapsSides()) {
+      RowSink second = new VerticalPass(down, across.outputs() * channels, this::store);
+      passes = new HorizontalPass(across, channels, down.inputs(), second);
+    } else {
+      RowSink second = new HorizontalPass(across, channels, down.outputs(), this::store);
+      passes = new VerticalPass(down, needed.length, second);
     }
-    float[][] row = new float[image.channels()][image.width()];
-    int[] samples = new int[image.width()];
+  }
+
+  /** Returns the {@link #result} for upright pixels. Reads each row once. */
+  static float[][] resize(Pixels image, Target target) throws ImageException {
+    ImageSize size = new ImageSize(image.height(), image.width());
+    Resampling resampling = new Resampling(size, Orientation.UPRIGHT, image.channels(), target);
+    float[][] channels = new float[image.channels()][image.width()];
+    byte[] row = new byte[image.channels() * image.width()];
     for (int y = 0; y < image.height(); y++) {
-      image.readRow(y, row);
-      for (int c = 0; c < passes.length; c++) {
-        toIntegers(row[c], samples);
-        passes[c].accept(y, samples);
-      }
+      image.readRow(y, channels);
+      interleave(channels, row);
+      resampling.accept(row);
     }
-    return resized;
+    return resampling.result();
   }
 
-  /** Receives the rows of one channel from top to bottom. The caller reuses the array. */
-  @FunctionalInterface
-  private interface RowSink {
-    void accept(int y, int[] row);
-  }
-
-  private static void toIntegers(float[] row, int[] into) {
-    for (int x = 0; x < row.length; x++) {
-      into[x] = (int) row[x];
-    }
-  }
-
-  private static RowSink storeIn(float[] channel) {
-    return (y, row) -> {
-      for (int x = 0; x < row.length; x++) {
-        channel[y * row.length + x] = row[x];
-      }
-    };
-  }
-
-  private static RowSink horizontalPass(Weights across, RowSink next) {
-    int[] scaled = new int[across.begin.length];
-    return (y, row) -> {
-      across.apply(row, scaled);
-      next.accept(y, scaled);
-    };
-  }
-
-  /** Adds each input row to the output rows that it reaches, and passes the complete ones on. */
-  private static final class VerticalPass implements RowSink {
-    private final Weights down;
-    private final RowSink next;
-
-    /** The sums of the incomplete output rows, from {@link #first} on, and then spare zeros. */
-    private final List<int[]> sums = new ArrayList<>();
-
-    private int first;
-
-    VerticalPass(Weights down, RowSink next) {
-      this.down = down;
-      this.next = next;
-    }
-
-    @Override
-    public void accept(int y, int[] row) {
-      for (int to = first; to < down.begin.length && down.begin[to] <= y; to++) {
-        if (to - first == sums.size()) {
-          sums.add(new int[row.length]);
-        }
-        add(row, down.weights[to][y - down.begin[to]], sums.get(to - first));
-        if (down.end(to) == y + 1) {
-          finishFirst();
-        }
-      }
-    }
-
-    private void finishFirst() {
-      int[] complete = sums.remove(0);
-      for (int x = 0; x < complete.length; x++) {
-        complete[x] = toSample(complete[x]);
-      }
-      next.accept(first++, complete);
-      Arrays.fill(complete, 0);
-      sums.add(complete);
-    }
-
-    private static void add(int[] row, int weight, int[] into) {
-      for (int x = 0; x < row.length; x++) {
-        into[x] += weight * row[x];
+  private static void interleave(float[][] channels, byte[] into) {
+    for (int c = 0; c < channels.length; c++) {
+      float[] samples = channels[c];
+      for (int x = 0; x < samples.length; x++) {
+        into[x * channels.length + c] = (byte) (int) samples[x];
       }
     }
   }
 
-  /** Rounds a weighted sum to a whole number from 0 to 255. */
-  private static int toSample(int sum) {
-    return Math.min(BRIGHTEST, Math.max(0, (sum + (1 << (PLACES - 1))) >> PLACES));
+  @Override
+  public void accept(byte[] row) {
+    int y = rowsTaken++ - down.firstInput();
+    if (y >= 0 && y < down.inputs()) {
+      System.arraycopy(row, across.firstInput() * result.length, needed, 0, needed.length);
+      passes.accept(needed);
+    }
   }
 
-  /** For each output pixel, the first contributing input pixel and the weights from there on. */
-  private static final class Weights {
-    final int[] begin;
-    final int[][] weights;
+  /** Returns the kept pixels after the last row: {@code [channel][y * width + x]}, 0 to 255. */
+  float[][] result() {
+    return result;
+  }
 
-    private Weights(int[] begin, int[][] weights) {
-      this.begin = begin;
-      this.weights = weights;
-    }
-
-    static Weights of(int from, int to, Filter filter) {
-      double scale = (double) from / to;
-      double stretch = Math.max(1, scale);
-      double radius = stretch * filter.reach;
-      int[] begin = new int[to];
-      int[][] weights = new int[to][];
-      for (int i = 0; i < to; i++) {
-        // Pixel centres are at half-integers. Centre the filter on the output pixel's input
-        // position.
-        double centre = (i + 0.5) * scale;
-        begin[i] = Math.max(0, (int) (centre - radius + 0.5));
-        int end = Math.min(from, (int) (centre + radius + 0.5));
-        weights[i] = normalised(begin[i], end, centre, stretch, filter);
-      }
-      return new Weights(begin, weights);
-    }
-
-    private static int[] normalised(
-        int begin, int end, double centre, double stretch, Filter filter) {
-      double[] raw = new double[end - begin];
-      double sum = 0;
-      for (int i = 0; i < raw.length; i++) {
-        raw[i] = filter.weight(Math.abs((begin + i + 0.5 - centre) / stretch));
-        sum += raw[i];
-      }
-      int[] weights = new int[raw.length];
-      for (int i = 0; i < raw.length; i++) {
-        weights[i] = (int) (raw[i] / sum * (1 << PLACES) + Math.copySign(0.5, raw[i]));
-      }
-      return weights;
-    }
-
-    int end(int output) {
-      return begin[output] + weights[output].length;
-    }
-
-    void apply(int[] row, int[] into) {
-      for (int i = 0; i < into.length; i++) {
-        int sum = 0;
-        int[] shares = weights[i];
-        for (int j = 0; j < shares.length; j++) {
-          sum += shares[j] * row[begin[i] + j];
-        }
-        into[i] = toSample(sum);
+  /** Writes a scaled row to its upright place. */
+  private void store(byte[] row) {
+    int columnStep = orientation.reversesColumns() ? -1 : 1;
+    int rowStep = orientation.reversesRows() ? -kept.width : kept.width;
+    int corner =
+        (columnStep < 0 ? kept.width - 1 : 0) + (rowStep < 0 ? (kept.height - 1) * kept.width : 0);
+    int start = corner + rowsStored++ * (orientation.swapsSides() ? columnStep : rowStep);
+    int step = orientation.swapsSides() ? rowStep : columnStep;
+    for (int c = 0; c < result.length; c++) {
+      float[] channel = result[c];
+      for (int x = 0; x < across.outputs(); x++) {
+        channel[start + x * step] = row[x * result.length + c] & 0xff;
       }
     }
   }

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import io.rhizome.node.executor.steps.Resampling.Filter;
+import java.awt.Rectangle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,11 +97,14 @@ record Scaling(
     return image.withSides(shortest, shortest * longer / shorter);
   }
 
-  /** Returns the image at that size: {@code [channel][y * width + x]}, 0 to 255. */
-  float[][] apply(Pixels image, int rows, int columns) throws ImageException {
-    return letterbox == null
-        ? Resampling.resize(image, rows, columns, filter)
-        : NeighbourResampling.resize(image, rows, columns);
+  /** Returns the scaled size of an image, and the part of it that the crop keeps. */
+  Resampling.Target target(ImageSize image, ImageLibrary library) {
+    ImageSize scaled = scaled(image, library);
+    ImageSize kept = crop == null ? scaled : crop;
+    int left = library.cropOffset(scaled.width() - kept.width());
+    int top = library.cropOffset(scaled.height() - kept.height());
+    return new Resampling.Target(
+        scaled, new Rectangle(left, top, kept.width(), kept.height()), filter);
   }
 
   /** Returns the size of a scaled image after cropping or padding. */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-import io.rhizome.node.executor.steps.Resampling.Filter;
-
 /**
  * A frame at any size. Each row is scaled and converted as it is read, so no copy of the frame
  * exists. Brightness is interpolated between the four neighbours, as {@link NeighbourResampling}
@@ -53,12 +51,17 @@ final class YuvPixels implements Pixels {
    * Resizes a frame with antialiasing: {@code [channel][y * width + x]}, 0 to 255. The planes are
    * resized first, so only the pixels of the result are converted.
    */
-  static float[][] resize(YuvImage image, ImageSize size, Filter filter, boolean rgb)
-      throws ImageException {
+  static float[][] resize(YuvImage image, Resampling.Target target, boolean rgb) {
     float[][] channels = new float[rgb ? 3 : 1][];
     for (int plane = 0; plane < channels.length; plane++) {
-      Pixels samples = new Plane(image, plane);
-      channels[plane] = Resampling.resize(samples, size.height(), size.width(), filter)[0];
+      ImageSize size = new ImageSize(image.height(plane), image.width(plane));
+      Resampling resampling = new Resampling(size, Orientation.UPRIGHT, 1, target);
+      byte[] row = new byte[size.width()];
+      for (int y = 0; y < size.height(); y++) {
+        image.readRow(plane, y, row);
+        resampling.accept(row);
+      }
+      channels[plane] = resampling.result()[0];
     }
     image.colours().convert(channels);
     return channels;
@@ -106,43 +109,6 @@ final class YuvPixels implements Pixels {
   private void pick(float[] into) {
     for (int x = 0; x < into.length; x++) {
       into[x] = upper[nearest[x]] & 0xff;
-    }
-  }
-
-  /** One plane of a frame, as a gray image. */
-  private static final class Plane implements Pixels {
-    private final YuvImage image;
-    private final int plane;
-    private final byte[] row;
-
-    Plane(YuvImage image, int plane) {
-      this.image = image;
-      this.plane = plane;
-      row = new byte[image.width(plane)];
-    }
-
-    @Override
-    public int width() {
-      return row.length;
-    }
-
-    @Override
-    public int height() {
-      return image.height(plane);
-    }
-
-    @Override
-    public int channels() {
-      return 1;
-    }
-
-    @Override
-    public void readRow(int y, float[][] into) {
-      image.readRow(plane, y, row);
-      float[] samples = into[0];
-      for (int x = 0; x < row.length; x++) {
-        samples[x] = row[x] & 0xff;
-      }
     }
   }
 }

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rhizome.store.ProcessingStep;
-import io.rhizome.store.TensorSpec;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -53,10 +51,7 @@ class PhotosTest {
 
   @Test
   void aPhotoGivesTheSameTensorIfMemoryIsShort() throws Exception {
-    Preprocess steps =
-        Preprocess.compile(
-            ProcessingStep.parseAll("decode(rgb) fit(800,1333)"),
-            TensorSpec.parse("x:FP32[1,3,-1,-1]"));
+    Preprocess steps = Preprocess.letterbox(new Letterbox(1_024, 1_024, 0), true);
     byte[] file = Arrays.copyOf(photo("photo-12mp.jpg"), 9_000_000);
 
     try (var images = steps.decode(List.of(ByteBuffer.wrap(file)), new ImageMemory(60 << 20));
