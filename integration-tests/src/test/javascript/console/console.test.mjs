@@ -167,6 +167,7 @@ test("a new user finds the slowest node, sends an image and sees why it went the
   });
   await sendImage();
   await sees(/browser.*node-1.*node-2/, region("Path"));
+  await sees(/network \d.*queue \d.*preparation \d.*model \d/, region("Path"));
   await sees(/node-2.*network.*transfer.*queue.*run/, page.locator(".chosen"));
 });
 

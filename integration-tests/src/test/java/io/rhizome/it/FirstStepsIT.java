@@ -159,6 +159,8 @@ final class FirstStepsIT {
           .contains("RHIZOME_API_KEY=KEY rhizome infer digits --input FILE --node tls:");
       Command answer = type(line + " --api-key " + key, "infer");
       assertThat(answer.out()).contains("served by node-1");
+      assertThat(answer.err())
+          .containsPattern("network .* ms, queue .* ms, preparation .* ms, model .* ms");
 
       stockClientsNeedOneCertificate(mesh, key);
     } finally {

@@ -33,19 +33,27 @@ export async function listModels() {
   return new Map([...models, ...shown.keys()].sort().map((name) => [name, shown.get(name) ?? name]));
 }
 
-/** Sends a Blob with an image, a recording or JSON. Returns the outputs and the names of the nodes on the path. */
-export async function infer(model, body) {
-  const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
-  const { outputs, parameters } = await fetchJson(`${modelPath(model)}/infer`, { body, signal });
-  return { outputs, path: parameters.rhizome_path.split(",") };
+/** Returns the microseconds of each part of a request's time, by its name. */
+function timingOf(response) {
+  const metrics = (response.headers.get("server-timing") ?? "").matchAll(/(\w+);dur=([\d.]+)/g);
+  return Object.fromEntries([...metrics].map(([, name, millis]) => [name, millis * 1000]));
 }
 
-/** Streams a chat's answer and reasoning to `onText`, and returns the path. */
+/** Sends a Blob with an image, a recording or JSON. Returns the outputs, the nodes on the path and the timing. */
+export async function infer(model, body) {
+  const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
+  const response = await send(`${modelPath(model)}/infer`, { body, signal });
+  const { outputs, parameters } = await response.json();
+  return { outputs, path: parameters.rhizome_path.split(","), timing: timingOf(response) };
+}
+
+/** Streams a chat's answer and reasoning to `onText`, and returns the path and the timing. */
 export async function chat(model, messages, signal, onText) {
   const response = await send("v1/chat/completions", {
     json: { model, messages, stream: true },
     signal,
   });
+  const begunAt = performance.now();
   for await (const line of lines(response)) {
     if (!/^data: ?\{/.test(line)) continue;
     const { error, choices } = JSON.parse(line.slice("data:".length));
@@ -54,8 +62,9 @@ export async function chat(model, messages, signal, onText) {
     const { content, reasoning, reasoning_content } = choices?.[0]?.delta ?? {};
     onText(content ?? "", reasoning ?? reasoning_content ?? "");
   }
-  // The header is absent if a keep-alive comment started the response before a node was chosen.
-  return { path: response.headers.get("rhizome-path")?.split(",") ?? [] };
+  const timing = { ...timingOf(response), stream: (performance.now() - begunAt) * 1000 };
+  // The headers are absent if a keep-alive comment started the response before a node was chosen.
+  return { path: response.headers.get("rhizome-path")?.split(",") ?? [], timing };
 }
 
 async function* lines(response) {

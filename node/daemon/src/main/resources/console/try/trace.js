@@ -5,6 +5,7 @@ import { dateTime, latency } from "../ui/format.js";
 import { html } from "../ui/preact.js";
 import { Problem } from "../ui/widgets.js";
 import { chosenHolder, DecisionChart } from "../why/chart.js";
+import { Timing } from "./timing.js";
 
 /** Asks for an explanation, then runs `send`. A client key alone may send but gets no explanation. */
 export async function traced(model, bytes, send) {
@@ -19,7 +20,7 @@ export async function traced(model, bytes, send) {
 }
 
 export function Trace({ trace, mesh }) {
-  const { path, explanation, explainError, sentAt, elapsedMicros } = trace;
+  const { path, timing, explanation, explainError, sentAt, elapsedMicros } = trace;
   const differs = explanation && path.length > 0 && chosenHolder(explanation)?.name !== path.at(-1);
   const role = (i) => (i === path.length - 1 ? "ran the model" : i === 0 ? "entry node" : "forwarded");
   return html`
@@ -46,6 +47,7 @@ export function Trace({ trace, mesh }) {
           `,
         )}
       </ol>
+      <${Timing} timing=${timing} elapsedMicros=${elapsedMicros} />
       ${
         explanation &&
         html`

@@ -21,10 +21,12 @@ import org.jspecify.annotations.Nullable;
  * optional alternative: id (32), inFlight (4), limit (4), queue (8), service (8), age (8)
  * optional router payload: name length (1), name in UTF-8, payload length (1), payload
  * optional time of the model: tag = 77 (1), modelNanos (8)
+ * optional timing: tag = 84 (1), the five parts of a RequestTiming in microseconds (4 each)
  * </pre>
  *
- * <p>An absent part is all zeros if another part follows it. Invalid payloads and extra bytes from
- * newer nodes are ignored.
+ * <p>An absent alternative or payload is all zeros if another part follows it. If both are absent,
+ * the alternative is left out: readers expect one only if 64 bytes remain. Invalid payloads and
+ * extra bytes from newer nodes are ignored.
  *
  * @param outcome the request's outcome at the receiver
  * @param inFlight the requests running and queued at the receiver
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param payload the payload from the receiver's router to the sender's, or null
  * @param modelNanos the mean run time of the requested model; -1 if unknown; 0 if the receiver has
  *     run no other model, and from nodes of 0.4
+ * @param timing the parts of an answered unary request's time; null from nodes up to 0.5
  */
 public record HopReport(
     Outcome outcome,
@@ -49,7 +52,8 @@ public record HopReport(
     long retryNanos,
     @Nullable Alternative alternative,
     @Nullable Payload payload,
-    long modelNanos) {
+    long modelNanos,
+    @Nullable RequestTiming timing) {
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
@@ -67,6 +71,8 @@ public record HopReport(
   private static final int EMPTY_PAYLOAD_SIZE = 2;
   private static final byte MODEL_TAG = 77;
   private static final int MODEL_SIZE = 1 + 8;
+  private static final byte TIMING_TAG = 84;
+  private static final int TIMING_SIZE = 1 + RequestTiming.ENCODED_BYTES;
   private static final NodeId NO_NODE = NodeId.of(new byte[NodeId.BYTES]);
 
   /**
@@ -121,6 +127,48 @@ public record HopReport(
         0);
   }
 
+  /** Creates a report without a timing. */
+  public HopReport(
+      Outcome outcome,
+      int inFlight,
+      int limit,
+      long queueNanos,
+      long serviceNanos,
+      long elapsedNanos,
+      long retryNanos,
+      @Nullable Alternative alternative,
+      @Nullable Payload payload,
+      long modelNanos) {
+    this(
+        outcome,
+        inFlight,
+        limit,
+        queueNanos,
+        serviceNanos,
+        elapsedNanos,
+        retryNanos,
+        alternative,
+        payload,
+        modelNanos,
+        null);
+  }
+
+  /** Returns a copy with the given timing. */
+  public HopReport withTiming(@Nullable RequestTiming parts) {
+    return new HopReport(
+        outcome,
+        inFlight,
+        limit,
+        queueNanos,
+        serviceNanos,
+        elapsedNanos,
+        retryNanos,
+        alternative,
+        payload,
+        modelNanos,
+        parts);
+  }
+
   /** Returns a copy with the given alternative. */
   public HopReport with(@Nullable Alternative other) {
     return new HopReport(
@@ -133,7 +181,8 @@ public record HopReport(
         retryNanos,
         other,
         payload,
-        modelNanos);
+        modelNanos,
+        timing);
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
@@ -150,7 +199,8 @@ public record HopReport(
             retryNanos,
             alternative,
             payload,
-            modelNanos);
+            modelNanos,
+            timing);
   }
 
   /** The outcome of a request at a peer. */
@@ -194,10 +244,11 @@ public record HopReport(
     int payloadSize =
         EMPTY_PAYLOAD_SIZE
             + (payload == null || name == null ? 0 : name.length + payload.bytes.size());
-    int tailSize = modelNanos != 0 ? payloadSize + MODEL_SIZE : payload != null ? payloadSize : 0;
+    int taggedSize = (modelNanos == 0 ? 0 : MODEL_SIZE) + (timing == null ? 0 : TIMING_SIZE);
+    int tailSize = payload == null && taggedSize == 0 ? 0 : payloadSize + taggedSize;
     ByteBuffer out =
         ByteBuffer.allocate(
-                SIZE + (other == null && tailSize == 0 ? 0 : ALTERNATIVE_SIZE) + tailSize)
+                SIZE + (other == null && payload == null ? 0 : ALTERNATIVE_SIZE) + tailSize)
             .put(FORMAT)
             .put((byte) outcome.code)
             .putInt(inFlight)
@@ -221,8 +272,12 @@ public record HopReport(
           .put((byte) payload.bytes.size())
           .put(payload.bytes.asReadOnlyByteBuffer());
     }
+    out.position(out.capacity() - taggedSize);
     if (modelNanos != 0) {
-      out.position(out.capacity() - MODEL_SIZE).put(MODEL_TAG).putLong(modelNanos);
+      out.put(MODEL_TAG).putLong(modelNanos);
+    }
+    if (timing != null) {
+      timing.encode(out.put(TIMING_TAG));
     }
     return out.array();
   }
@@ -245,7 +300,17 @@ public record HopReport(
         in.remaining() >= Long.BYTES ? Math.max(0, in.getLong()) : 0,
         in.remaining() >= ALTERNATIVE_SIZE ? alternative(in) : null,
         in.hasRemaining() ? payload(in) : null,
-        in.remaining() >= MODEL_SIZE && in.get() == MODEL_TAG ? Math.max(-1, in.getLong()) : 0);
+        skipTag(in, MODEL_TAG, MODEL_SIZE) ? Math.max(-1, in.getLong()) : 0,
+        skipTag(in, TIMING_TAG, TIMING_SIZE) ? RequestTiming.decode(in) : null);
+  }
+
+  /** Consumes the next byte if it is the tag of a complete part. */
+  private static boolean skipTag(ByteBuffer in, byte tag, int partSize) {
+    boolean found = in.remaining() >= partSize && in.get(in.position()) == tag;
+    if (found) {
+      in.get();
+    }
+    return found;
   }
 
   private static @Nullable Alternative alternative(ByteBuffer in) {

@@ -31,6 +31,33 @@ class HopMetadataTest {
   }
 
   @Test
+  void theTimingFollowsAllThatOlderNodesRead() throws MalformedException {
+    RequestTiming timing = new RequestTiming(1_000, 2_000, 3_000, 3_600_000_000_000L, 5_000);
+    for (long modelNanos : new long[] {0, 900}) {
+      HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4, null, null, modelNanos);
+      for (HopReport older :
+          List.of(plain, plain.withPayload(new HopReport.Payload("r", bytes(64))))) {
+        byte[] value = older.withTiming(timing).encode();
+
+        assertThat(HopReport.decode(value)).isEqualTo(older.withTiming(timing));
+        assertThat(value).startsWith(older.encode());
+      }
+      assertThat(plain.withTiming(timing).encode())
+          .as("too short to be read as an alternative")
+          .hasSizeLessThan(42 + 64);
+    }
+  }
+
+  @Test
+  void readsTheTimeOfAModelBehindTheEmptyAlternativeOfOlderNodes() throws MalformedException {
+    byte[] value = longer(new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4).encode(), 64 + 2 + 9);
+    value[value.length - 9] = 77;
+    value[value.length - 1] = 5;
+
+    assertThat(HopReport.decode(value).modelNanos()).isEqualTo(5);
+  }
+
+  @Test
   void readsWhatItWrote() throws Exception {
     HopMetadata hop =
         new HopMetadata(29_999_000, 3, "digits", 7, List.of(A, B), "acme", "eu", 2, A, "prod");

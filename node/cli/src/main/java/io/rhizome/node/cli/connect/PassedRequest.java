@@ -12,6 +12,7 @@ import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
@@ -21,6 +22,7 @@ import io.rhizome.client.entry.RoamingRequest;
 import io.rhizome.client.entry.RoamingRequest.Verdict;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -75,6 +77,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   private final HttpRequest request;
   private final byte @Nullable [] body;
   private final boolean grpc;
+  private final long startedNanos = System.nanoTime();
   private final CompletableFuture<HttpResponse> response = new CompletableFuture<>();
   private final HttpResponseWriter answer = HttpResponse.streaming();
 
@@ -175,8 +178,9 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
         .execute(
             () -> {
               try {
+                long sentNanos = System.nanoTime();
                 HttpResponse upstream = connection.send(sent, grpc);
-                upstream.subscribe(new Relay(attempt), ctx.eventLoop().withoutContext());
+                upstream.subscribe(new Relay(attempt, sentNanos), ctx.eventLoop().withoutContext());
                 started.complete(upstream);
               } catch (RuntimeException e) {
                 attempt.onBroken(e.toString());
@@ -258,10 +262,12 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     private final RoamingRequest<EntryConnection>.Attempt attempt;
     private final CompletableFuture<Void> delivered = new CompletableFuture<>();
     private final List<HttpObject> heldBody = new ArrayList<>();
+    private final long sentNanos;
     private @Nullable ResponseHeaders heldHeaders;
     private @Nullable Subscription subscription;
 
-    Relay(RoamingRequest<EntryConnection>.Attempt attempt) {
+    Relay(RoamingRequest<EntryConnection>.Attempt attempt, long sentNanos) {
+      this.sentNanos = sentNanos;
       this.attempt = attempt;
     }
 
@@ -310,7 +316,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
             var unused = kept.begin(headers.status().code(), named);
           }
           response.complete(answer);
-          pass(headers.toBuilder().set(ENTRY, attempt.entry().toString()).build());
+          pass(withOwnTime(headers).set(ENTRY, attempt.entry().toString()).build());
         } else if (Continuation.isStream(headers.status().code(), named)) {
           answering = this;
           kept.resume();
@@ -321,6 +327,22 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
       }
       heldBody.forEach(this::passBody);
       delivered.complete(null);
+    }
+
+    /** Counts the way to the entry as network time, and the search for an entry as queue time. */
+    private ResponseHeadersBuilder withOwnTime(ResponseHeaders headers) {
+      ResponseHeadersBuilder head = headers.toBuilder();
+      RequestTiming atEntry = RequestTiming.parse(headers.get(RequestTiming.HEADER));
+      if (atEntry != null) {
+        long now = System.nanoTime();
+        head.set(
+            RequestTiming.HEADER,
+            atEntry
+                .withRestAsNetwork(now - sentNanos)
+                .withRestAsQueue(now - startedNanos)
+                .header());
+      }
+      return head;
     }
 
     private void passBody(HttpObject piece) {

@@ -89,8 +89,11 @@ public final class InferCommand implements Callable<Integer> {
       } else {
         request = MediaRequest.of(MediaRequest.model(stub, model, version), files);
       }
+      CallTimer timer = new CallTimer();
       ModelInferResponse response =
-          stub.modelInfer(request.setModelName(model).setModelVersion(version).build());
+          stub.withInterceptors(timer.interceptors())
+              .modelInfer(request.setModelName(model).setModelVersion(version).build());
+      String took = timer.describe();
       PrintWriter out = spec.commandLine().getOut();
       InferResponseText text = new InferResponseText(response);
       if (json) {
@@ -98,6 +101,8 @@ public final class InferCommand implements Callable<Integer> {
       } else {
         text.print(
             out, texts.areEmpty() ? inputs.stream().map(Path::toString).toList() : texts.texts);
+        out.flush();
+        spec.commandLine().getErr().println(took);
       }
       return 0;
     }

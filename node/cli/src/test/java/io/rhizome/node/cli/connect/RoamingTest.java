@@ -118,6 +118,10 @@ final class RoamingTest {
     if (request.contentUtf8().contains("talker")) {
       return chat(ctx, request);
     }
+    if (request.path().equals("/timed")) {
+      return HttpResponse.of(
+          ResponseHeaders.of(HttpStatus.OK, "server-timing", "network;dur=0, model;dur=0.001"));
+    }
     if (request.path().endsWith(".js")) {
       return HttpResponse.of(HttpStatus.OK, MediaType.JAVASCRIPT_UTF_8, "run()");
     }
@@ -149,6 +153,12 @@ final class RoamingTest {
       var unused = out.whenConsumed().thenRun(() -> disconnect(ctx));
     }
     return out;
+  }
+
+  @Test
+  void addsTheWayToTheEntryToTheNetworkTime() {
+    assertThat(client.get("/timed").headers().get("server-timing"))
+        .matches("network;dur=(?!0.000,).*, model;dur=0.001");
   }
 
   @Test

@@ -39,7 +39,7 @@ class ImageCommandsTest {
   void inferSendsAnImageAsItIsAndPrintsItsClasses() throws Exception {
     CliRun run = infer("photos", image("seven.png", PNG));
 
-    assertThat(run.err()).isEmpty();
+    assertThat(run.err()).startsWith("took ").hasLineCount(1);
     assertThat(run.out()).isEqualTo("0 of 7 (0.998), 1 (0.001)\n");
   }
 

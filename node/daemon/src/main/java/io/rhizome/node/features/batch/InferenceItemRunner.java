@@ -13,6 +13,7 @@ import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
@@ -161,7 +162,7 @@ final class InferenceItemRunner implements ItemRunner {
     final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     @Override
-    public void answer(InputStream response) {
+    public void answer(InputStream response, RequestTiming timing) {
       try (response) {
         byte[] answer = RawMessages.bytes(response);
         outcome.complete(

@@ -10,6 +10,7 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
@@ -18,7 +19,6 @@ import io.rhizome.scheduler.admission.EnginePace;
 import io.rhizome.scheduler.admission.EngineSlots;
 import io.rhizome.scheduler.admission.Ticket;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -411,15 +411,17 @@ final class EngineQueue {
           schedule(admission.onLimitChanged(begunNanos));
         }
       }
-      reply.onHead(status, timed && priority == Priority.BATCH ? withTime(headers) : headers);
+      reply.onHead(status, withTime(headers));
       decisions.drain();
     }
 
     private Map<String, String> withTime(Map<String, String> headers) {
-      Map<String, String> all = new HashMap<>(headers);
-      all.put(
-          StreamReply.ENGINE_MICROS,
-          Long.toString(TimeUnit.NANOSECONDS.toMicros(begunNanos - sentNanos)));
+      Map<String, String> all = RequestTiming.ofModel(begunNanos - sentNanos).addTo(headers);
+      if (timed && priority == Priority.BATCH) {
+        all.put(
+            StreamReply.ENGINE_MICROS,
+            Long.toString(TimeUnit.NANOSECONDS.toMicros(begunNanos - sentNanos)));
+      }
       return all;
     }
 

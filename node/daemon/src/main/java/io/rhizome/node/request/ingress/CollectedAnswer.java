@@ -4,6 +4,7 @@ package io.rhizome.node.request.ingress;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** Collects an engine's whole response in accounted memory. An error status fails the result. */
 final class CollectedAnswer implements StreamReply {
@@ -30,11 +32,14 @@ final class CollectedAnswer implements StreamReply {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final InFlightBytes.Hold hold;
   private final int maxBytes;
+  private final LongSupplier clock;
   private Map<String, String> headers = Map.of();
   private int status;
+  private long headNanos;
 
   /** Creates the collector. It reads from {@code call} as long as {@code hold} can grow. */
-  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, StreamHandle call) {
+  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, StreamHandle call, LongSupplier clock) {
+    this.clock = clock;
     this.call = call;
     this.hold = hold;
     this.maxBytes = maxBytes;
@@ -53,11 +58,16 @@ final class CollectedAnswer implements StreamReply {
             (made, failure) -> {
               hold.release();
               if (failure == null) {
-                reply.answer(RawMessages.stream(made.toByteArray()));
+                reply.answer(RawMessages.stream(made.toByteArray()), timing());
               } else {
                 reply.fail(ApiErrors.of(failure));
               }
             });
+  }
+
+  /** An engine that streams computes most of its answer after the head. */
+  private RequestTiming timing() {
+    return RequestTiming.in(headers).plus(RequestTiming.ofModel(clock.getAsLong() - headNanos));
   }
 
   boolean isError() {
@@ -81,6 +91,7 @@ final class CollectedAnswer implements StreamReply {
   public void onHead(int engineStatus, Map<String, String> engineHeaders) {
     status = engineStatus;
     headers = engineHeaders;
+    headNanos = clock.getAsLong();
   }
 
   @Override

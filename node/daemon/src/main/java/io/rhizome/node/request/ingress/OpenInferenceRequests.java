@@ -112,7 +112,8 @@ final class OpenInferenceRequests {
     Request request = new RequestHints(Priority.STANDARD, "").request(target, 0, caller);
     DeferredCall call = new DeferredCall();
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
-    CollectedAnswer answer = new CollectedAnswer(hold, MAX_METADATA_BYTES, call);
+    CollectedAnswer answer =
+        new CollectedAnswer(hold, MAX_METADATA_BYTES, call, parts.runtime()::nanos);
     EngineRequest message =
         new EngineRequest("GET", "/v2/models/" + request.model(), Map.of(), new byte[0]);
     long deadlineNanos = parts.runtime().nanos() + parts.defaultTimeoutNanos();

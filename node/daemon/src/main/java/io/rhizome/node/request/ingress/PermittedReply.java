@@ -2,6 +2,7 @@
 package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.core.access.Access.Permit;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.InputStream;
@@ -17,9 +18,9 @@ final class PermittedReply implements Reply {
   }
 
   @Override
-  public void answer(InputStream response) {
+  public void answer(InputStream response, RequestTiming timing) {
     permit.end();
-    reply.answer(response);
+    reply.answer(response, timing);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.InboundStream;
@@ -61,16 +62,16 @@ final class SampledReplies {
     }
     return new Reply() {
       @Override
-      public void answer(InputStream response) {
+      public void answer(InputStream response, RequestTiming timing) {
         byte[] copy = {};
         try {
           if (response.available() <= MAX_ANSWER_BYTES) {
             try (response) {
               copy = RawMessages.bytes(response);
             }
-            client.answer(RawMessages.stream(copy));
+            client.answer(RawMessages.stream(copy), timing);
           } else {
-            client.answer(response);
+            client.answer(response, timing);
           }
         } catch (IOException e) {
           fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));

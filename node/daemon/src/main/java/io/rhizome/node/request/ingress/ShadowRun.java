@@ -3,6 +3,7 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.names.AnswerComparer;
@@ -59,9 +60,9 @@ final class ShadowRun implements Reply {
   }
 
   @Override
-  public void answer(InputStream response) {
+  public void answer(InputStream response, RequestTiming timing) {
     if (!select(response)) {
-      client.answer(response);
+      client.answer(response, timing);
       return;
     }
     byte[] answer;
@@ -74,7 +75,7 @@ final class ShadowRun implements Reply {
       return;
     }
     try {
-      client.answer(RawMessages.stream(answer));
+      client.answer(RawMessages.stream(answer), timing);
     } finally {
       offload(() -> runOtherVersion(answer));
     }
@@ -151,7 +152,7 @@ final class ShadowRun implements Reply {
     }
 
     @Override
-    public void answer(InputStream response) {
+    public void answer(InputStream response, RequestTiming timing) {
       byte[] other;
       try (response) {
         int bytes = sizeOf(response);

@@ -7,6 +7,7 @@ import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.ApiErrors;
@@ -132,7 +133,7 @@ final class TaskRun implements Reply, StreamHandle {
   }
 
   @Override
-  public void answer(InputStream response) {
+  public void answer(InputStream response, RequestTiming timing) {
     try (response) {
       RefusedException.reserveOrThrow(hold, response.available());
       TaskRequest.Answer body = task.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
@@ -140,7 +141,10 @@ final class TaskRun implements Reply, StreamHandle {
           () -> {
             if (reply != null) {
               answer = body;
-              reply.onHead(200, Map.of("content-type", body.contentType()));
+              reply.onHead(
+                  200,
+                  Map.of(
+                      "content-type", body.contentType(), RequestTiming.HEADER, timing.header()));
               writeNextPiece();
             }
           });

@@ -241,7 +241,10 @@ final class TensorIngress {
 
   private CollectedAnswer collectAnswer() {
     return new CollectedAnswer(
-        parts.serving().inFlightBytes().hold(), parts.maxBytes(), request.call);
+        parts.serving().inFlightBytes().hold(),
+        parts.maxBytes(),
+        request.call,
+        parts.runtime()::nanos);
   }
 
   private TextGeneration.Prompt readPrompt(Target target)

@@ -12,6 +12,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -39,7 +40,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   /** Receives the outcome of the attempt. */
   interface Listener {
-    void answered(InputStream response);
+    void answered(InputStream response, RequestTiming timing);
 
     void failed(ServingError error);
   }
@@ -225,6 +226,11 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   }
 
   @Override
+  public void onTimed(Executor.Times times) {
+    timing.divide(times);
+  }
+
+  @Override
   public void onResponse(List<Tensor> outputs) {
     timing.ran();
     ModelInferResponse answer =
@@ -247,8 +253,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       return;
     }
     use.end();
-    timing.answered();
-    end.answered(answer);
+    end.answered(answer, timing.answered());
   }
 
   @Override

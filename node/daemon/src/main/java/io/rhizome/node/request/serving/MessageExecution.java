@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -71,10 +72,11 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     reply.fail(error);
   }
 
-  private void onAnswer(Attempt attempt, InputStream response, @Nullable HopReport report) {
+  private void onAnswer(
+      Attempt attempt, InputStream response, RequestTiming timing, @Nullable HopReport report) {
     if (onAnswer(attempt, report)) {
       versions.onAnswered();
-      reply.answer(response);
+      reply.answer(response, timing.withRestAsQueue(elapsedNanos()));
     } else {
       close(response);
     }
@@ -120,8 +122,8 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     }
 
     @Override
-    public void answered(InputStream response) {
-      context.execute(() -> onAnswer(this, response, null));
+    public void answered(InputStream response, RequestTiming timing) {
+      context.execute(() -> onAnswer(this, response, timing, null));
     }
 
     @Override
@@ -149,7 +151,19 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     @Override
     public void onAnswer(InputStream response, @Nullable HopReport report) {
       traceAnswer(report);
-      context.execute(() -> MessageExecution.this.onAnswer(this, response, report));
+      context.execute(() -> MessageExecution.this.onAnswer(this, response, timing(report), report));
+    }
+
+    private RequestTiming timing(@Nullable HopReport report) {
+      if (report == null) {
+        return RequestTiming.ofOlderPeer(roundTripNanos());
+      }
+      RequestTiming parts = report.timing();
+      RequestTiming atPeer =
+          parts == null
+              ? RequestTiming.ofOlderPeer(report.elapsedNanos())
+              : parts.withRestAsPreparation(report.elapsedNanos());
+      return atPeer.withRestAsNetwork(roundTripNanos());
     }
   }
 }

@@ -31,6 +31,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   private final Step.Forward step;
   private Tracing.@Nullable Span hopSpan;
   private Cancellable sent = () -> {};
+  private long sentNanos;
 
   RemoteAttempt(RequestExecution execution, Step.Forward step) {
     super(step);
@@ -61,6 +62,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     node.counters().addHop(step.to());
     Tracing.Span parent = execution.span;
     hopSpan = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
+    sentNanos = node.clock().getAsLong();
     sent = send(step.to(), hop, hopSpan == null ? null : hopSpan.context());
   }
 
@@ -117,6 +119,11 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   @Override
   protected final void cancel() {
     sent.cancel();
+  }
+
+  /** Returns the time since the request was sent. */
+  final long roundTripNanos() {
+    return execution.node.clock().getAsLong() - sentNanos;
   }
 
   /** Ends the attempt's span after a successful response. */

@@ -127,6 +127,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
     driver.start();
   }
 
+  /** Returns the time since the request reached this layer. */
+  final long elapsedNanos() {
+    return node.clock().getAsLong() - startedNanos;
+  }
+
   final Request request() {
     return request;
   }
@@ -342,7 +347,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     finish();
     node.counters().addAnswered(attempt.peer() == null);
     if (request.isEntering()) {
-      node.counters().minute().addSuccess(request.model(), node.clock().getAsLong() - startedNanos);
+      node.counters().minute().addSuccess(request.model(), elapsedNanos());
     }
     if (span != null) {
       span.end();
@@ -373,7 +378,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private void finish() {
     ended = true;
     release.run();
-    node.counters().addEnded(request.isEntering(), node.clock().getAsLong() - startedNanos);
+    node.counters().addEnded(request.isEntering(), elapsedNanos());
   }
 
   /** Adds the trace id to a log statement, if the request is traced. */

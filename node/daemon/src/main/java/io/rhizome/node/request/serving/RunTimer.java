@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.executor.Executor;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import java.util.function.LongSupplier;
@@ -23,6 +25,8 @@ final class RunTimer {
   private long queuedNanos;
   private long startedNanos;
   private long ranNanos;
+  private long pausedNanos;
+  private long preparationNanos;
   private boolean waiting;
   private boolean sharesCall;
 
@@ -52,23 +56,32 @@ final class RunTimer {
     counters.addPending(-1);
   }
 
+  /** The executor tells how much of the run was not spent in the model. */
+  void divide(Executor.Times times) {
+    pausedNanos = times.waitNanos();
+    preparationNanos = times.preparationNanos();
+  }
+
   /** The model produced its outputs. */
   void ran() {
     ranNanos = clock.getAsLong();
   }
 
-  /** Returns the model's execution time, or -1 if it never started. */
+  /**
+   * Returns the model's execution time without the waits between its parts, or -1 if it never
+   * started.
+   */
   long ranNanos() {
     if (startedNanos == 0) {
       return -1;
     }
-    return (ranNanos == 0 ? clock.getAsLong() : ranNanos) - startedNanos;
+    return Math.max(0, (ranNanos == 0 ? clock.getAsLong() : ranNanos) - startedNanos - pausedNanos);
   }
 
-  /** The answer is encoded. */
-  void answered() {
-    long queue = startedNanos - queuedNanos;
-    long infer = ranNanos - startedNanos;
+  /** The answer is encoded. Returns the parts of the run's time. */
+  RequestTiming answered() {
+    long queue = startedNanos - queuedNanos + pausedNanos;
+    long infer = Math.max(0, ranNanos - startedNanos - pausedNanos);
     long input = queuedNanos - begunNanos;
     long output = clock.getAsLong() - ranNanos;
     if (sharesCall) {
@@ -80,6 +93,8 @@ final class RunTimer {
       span.times(queue, infer);
       span.end();
     }
+    return new RequestTiming(
+        0, queue, input + preparationNanos + output, infer - preparationNanos, 0);
   }
 
   void failed(ServingError error) {

@@ -11,6 +11,7 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -245,7 +246,12 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     }
   }
 
-  private void onHead(Attempt attempt, NodeId holder, int status, Map<String, String> headers) {
+  private void onHead(
+      Attempt attempt,
+      NodeId holder,
+      int status,
+      Map<String, String> headers,
+      RequestTiming timing) {
     if (!driver().onHead(attempt)) {
       return;
     }
@@ -256,7 +262,8 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     }
     if (waiting) {
       stopWaiting();
-      reply.onHead(status, recovery == null ? headers : recovery.answer().begin(status, headers));
+      Map<String, String> timed = timing.withRestAsQueue(elapsedNanos()).addTo(headers);
+      reply.onHead(status, recovery == null ? timed : recovery.answer().begin(status, timed));
     }
   }
 
@@ -340,7 +347,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
             Map<String, String> all = new HashMap<>(headers);
             all.put(StreamReply.SERVED_BY, node.view().nameOf(node.self()));
             all.put(StreamReply.PATH, path());
-            StreamExecution.this.onHead(this, node.self(), status, all);
+            StreamExecution.this.onHead(this, node.self(), status, all, RequestTiming.in(headers));
           });
     }
 
@@ -393,7 +400,16 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
       if (status < CacheObserver.FIRST_ERROR_STATUS) {
         domain.prompts().onAnswered(holder, inbound.prompt());
       }
-      context.execute(() -> StreamExecution.this.onHead(this, holder, status, headers));
+      context.execute(
+          () -> StreamExecution.this.onHead(this, holder, status, headers, timing(headers)));
+    }
+
+    /** An older peer reports its time only at the end, so the network cannot be told from it. */
+    private RequestTiming timing(Map<String, String> headers) {
+      RequestTiming atPeer = RequestTiming.parse(headers.get(RequestTiming.HEADER));
+      return atPeer == null
+          ? RequestTiming.ofOlderPeer(roundTripNanos())
+          : atPeer.withRestAsNetwork(roundTripNanos());
     }
 
     @Override

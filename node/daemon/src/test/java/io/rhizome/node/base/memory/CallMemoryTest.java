@@ -20,6 +20,7 @@ import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.GrpcReply;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -67,7 +68,8 @@ class CallMemoryTest {
     RawUnary echo =
         new RawUnary(
             (message, headers, call) -> {
-              new GrpcReply(call, error -> new Metadata()).answer(RawMessages.stream(message));
+              new GrpcReply(call, (error, timing) -> new Metadata())
+                  .answer(RawMessages.stream(message), RequestTiming.ZERO);
               return () -> {};
             });
     NettyServerBuilder builder =

@@ -118,6 +118,7 @@ class EngineQueueTest {
     items.forEach(Client::answer);
 
     assertThat(items.get(1).reply.headers).containsEntry("rhizome-engine-micros", "1000000");
+    assertThat(items.get(1).reply.headers.get("server-timing")).endsWith("model;dur=1000.000");
   }
 
   @Test

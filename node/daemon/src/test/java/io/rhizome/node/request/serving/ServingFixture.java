@@ -30,6 +30,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.serving.names.OtherVersions;
@@ -432,10 +433,12 @@ final class ServingFixture {
     private @Nullable InputStream response;
     private @Nullable ServingError error;
     private int ends;
+    RequestTiming timing = RequestTiming.ZERO;
 
     @Override
-    public void answer(InputStream answer) {
+    public void answer(InputStream answer, RequestTiming timing) {
       response = answer;
+      this.timing = timing;
       ends++;
     }
 
@@ -490,6 +493,11 @@ final class ServingFixture {
 
     void answer() {
       start();
+      finish();
+    }
+
+    void finish(Executor.Times times) {
+      responses.onTimed(times);
       finish();
     }
 

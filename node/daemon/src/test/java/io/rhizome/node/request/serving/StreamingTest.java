@@ -14,6 +14,7 @@ import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
@@ -159,6 +160,21 @@ class StreamingTest {
     assertThat(outstandingStreams(others)).isZero();
     assertThat(others.serving.counters().forwarded()).isEqualTo(1);
     assertThat(others.pendingTimers()).isZero();
+  }
+
+  @Test
+  void countsAFailedAttemptAsQueueTimeAndTheHopAsNetwork() {
+    mesh.holds(A, Status.ALIVE, 1);
+    long startNanos = mesh.now();
+    StreamClient client = streamWithUnansweredProbes(mesh);
+    mesh.passTime(Duration.ofMillis(3));
+    mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.OVERLOADED));
+    long waitedNanos = mesh.now() - startNanos;
+    mesh.passTime(Duration.ofMillis(9));
+    mesh.streamed.get(0).result.onHead(200, RequestTiming.ofModel(7_000_000).addTo(Map.of()));
+
+    assertThat(RequestTiming.in(client.headers))
+        .isEqualTo(new RequestTiming(2_000_000, waitedNanos, 0, 7_000_000, 0));
   }
 
   @Test

@@ -93,7 +93,7 @@ public final class CalledPipeline implements ComposedModel {
             (answer, failure) -> {
               hold.release();
               if (failure == null) {
-                reply.answer(new ByteArrayInputStream(answer.toByteArray()));
+                reply.answer(new ByteArrayInputStream(answer.toByteArray()), calls.timing());
               } else {
                 reply.fail(ApiErrors.of(failure));
               }

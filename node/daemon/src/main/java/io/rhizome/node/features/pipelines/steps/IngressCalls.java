@@ -10,6 +10,7 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.steps.ImageException;
 import io.rhizome.node.executor.steps.UprightImage;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
@@ -26,12 +27,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the calls of one {@link StepRun} as requests that enter at this node. Thread-safe. */
@@ -44,6 +47,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
   private final long deadlineNanos;
   private volatile Cancellable current = () -> {};
   private volatile boolean cancelled;
+  private final AtomicReference<RequestTiming> spent = new AtomicReference<>(RequestTiming.ZERO);
   private volatile @Nullable UprightImage decoded;
 
   /**
@@ -141,6 +145,11 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     current.cancel();
   }
 
+  /** Returns the sum over the calls that were answered. */
+  RequestTiming timing() {
+    return Objects.requireNonNull(spent.get());
+  }
+
   private record Body(
       Name name,
       StepInput input,
@@ -180,7 +189,8 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     }
 
     @Override
-    public void answer(InputStream answer) {
+    public void answer(InputStream answer, RequestTiming timing) {
+      spent.accumulateAndGet(timing, RequestTiming::plus);
       try (answer) {
         int bytes = answer.available();
         if (bytes > StepAnswer.MAX_BYTES) {

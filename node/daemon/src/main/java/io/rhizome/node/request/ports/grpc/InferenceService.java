@@ -18,6 +18,7 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelConfigResponse;
@@ -158,7 +159,9 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   }
 
   private Runnable infer(byte[] message, Metadata headers, ServerCall<byte[], InputStream> call) {
-    return infer(message, headers, null, new GrpcReply(call, this::trailers))::cancel;
+    boolean timed = "true".equals(headers.get(RequestTiming.WANTED));
+    Reply reply = new GrpcReply(call, (error, timing) -> trailers(error, timed ? timing : null));
+    return infer(message, headers, null, reply)::cancel;
   }
 
   /** Begins to serve a request, in the context of its call. */
@@ -182,9 +185,12 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     return ingress.infer(sender, message, timeoutNanos, parts, reply);
   }
 
-  private Metadata trailers(@Nullable ServingError error) {
+  private Metadata trailers(@Nullable ServingError error, @Nullable RequestTiming timing) {
     Metadata trailers = ErrorTrailers.of(error);
     access.policyAge().ifPresent(age -> trailers.put(POLICY_AGE, age));
+    if (timing != null) {
+      trailers.put(RequestTiming.TRAILER, timing.header());
+    }
     return trailers;
   }
 

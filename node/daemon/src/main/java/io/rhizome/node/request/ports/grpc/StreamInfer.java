@@ -13,6 +13,7 @@ import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
 import io.rhizome.node.request.ingress.ResponseParts;
@@ -181,7 +182,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     }
 
     @Override
-    public void answer(InputStream response) {
+    public void answer(InputStream response, RequestTiming timing) {
       try (response) {
         byte[] encoded = RawMessages.streamInferResponse(RawMessages.bytes(response));
         if (stream.memory.grow(encoded.length)) {

@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -37,7 +38,12 @@ final class DetectionReply implements Reply {
 
   final CompletableFuture<HttpResponse> response = new CompletableFuture<>();
 
+  private final PortTimer timer;
   private volatile double minConfidence;
+
+  DetectionReply(PortTimer timer) {
+    this.timer = timer;
+  }
 
   /** Sets the lowest score of the detections to report. */
   void keepAbove(double confidence) {
@@ -45,14 +51,19 @@ final class DetectionReply implements Reply {
   }
 
   @Override
-  public void answer(InputStream answer) {
+  public void answer(InputStream answer, RequestTiming timing) {
     try (answer) {
       JsonNode detections =
           answer.available() > MAX_ANSWER_BYTES
               ? JSON.missingNode()
               : detections(ModelInferResponse.parseFrom(answer));
       if (detections.isArray() && detections.valueStream().allMatch(JsonNode::isObject)) {
-        response.complete(HttpResponse.of(HttpStatus.OK, MediaType.JSON, predictions(detections)));
+        ResponseHeaders head =
+            ResponseHeaders.builder(HttpStatus.OK)
+                .contentType(MediaType.JSON)
+                .add(RequestTiming.HEADER, timer.header(timing))
+                .build();
+        response.complete(HttpResponse.of(head, HttpData.ofUtf8(predictions(detections))));
       } else {
         fail(NO_DETECTOR);
       }

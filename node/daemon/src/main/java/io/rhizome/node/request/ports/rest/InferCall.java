@@ -3,6 +3,7 @@ package io.rhizome.node.request.ports.rest;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -16,6 +17,7 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferResponseWriter;
@@ -46,6 +48,7 @@ final class InferCall implements Reply {
   private final RequestHeaders headers;
   private final String model;
   private final String version;
+  private final PortTimer timer;
 
   /** True for KServe's first protocol, with instances and predictions. */
   private final boolean predicts;
@@ -53,18 +56,21 @@ final class InferCall implements Reply {
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private final DeferredCall call = new DeferredCall();
   private Supplier<OutputForms> forms = () -> new OutputForms(false, new TreeMap<>());
+  private RequestTiming served = RequestTiming.ZERO;
 
   InferCall(
       InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
       RequestHeaders headers,
       String model,
-      String version) {
+      String version,
+      PortTimer timer) {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
     this.model = model;
     this.version = version;
+    this.timer = timer;
     this.predicts = EnginePaths.modelOfPredict(ctx.path()).isPresent();
   }
 
@@ -75,6 +81,7 @@ final class InferCall implements Reply {
 
   /** Handles the complete body, or the failure to receive it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+    timer.onBodyReceived();
     if (body == null) {
       fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
       return;
@@ -102,7 +109,8 @@ final class InferCall implements Reply {
   }
 
   @Override
-  public void answer(InputStream response) {
+  public void answer(InputStream response, RequestTiming timing) {
+    served = timing;
     try (response) {
       if (!predicts && response.available() <= ParserThreads.SMALL_BYTES) {
         write(() -> small(RESPONSES.parse(response)));
@@ -187,6 +195,7 @@ final class InferCall implements Reply {
   /** Builds the response headers. {@code jsonBytes} is negative without binary tensors. */
   private ResponseHeadersBuilder head(long jsonBytes) {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.OK);
+    head.add(HttpHeaderNames.SERVER_TIMING, timer.header(served));
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
     return jsonBytes < 0
         ? head.contentType(MediaType.JSON)

@@ -57,6 +57,10 @@ final class InferEndpoint implements HttpService {
       return BodyReader.read(ctx, http, serving.inFlightBytes(), body);
     }
 
+    PortTimer startTimer() {
+      return new PortTimer(threads.loops().runtime());
+    }
+
     Sender sender(ClientCredentials credentials, RequestHeaders headers) {
       return new Sender.Client(
           credentials,
@@ -86,7 +90,7 @@ final class InferEndpoint implements HttpService {
     if (parts.served().isOfOpenInferenceServer(resolved)) {
       return serveByServer(ctx, http, model, version);
     }
-    InferCall call = new InferCall(parts, ctx, http.headers(), model, version);
+    InferCall call = new InferCall(parts, ctx, http.headers(), model, version, parts.startTimer());
     var unused = parts.read(ctx, http).whenComplete(call::received);
     return call.response();
   }
@@ -95,6 +99,7 @@ final class InferEndpoint implements HttpService {
   private HttpResponse serveByServer(
       ServiceRequestContext ctx, HttpRequest http, String model, String version) {
     RequestHeaders headers = http.headers();
+    PortTimer timer = parts.startTimer();
     return HttpResponse.of(
         parts
             .read(ctx, http)
@@ -103,11 +108,12 @@ final class InferEndpoint implements HttpService {
                   if (body != null
                       && !headers.contains(JSON_BYTES)
                       && MediaBody.is(headers, body.bytes())) {
-                    InferCall call = new InferCall(parts, ctx, headers, model, version);
+                    InferCall call = new InferCall(parts, ctx, headers, model, version, timer);
                     call.received(body, null);
                     return call.response();
                   }
-                  TensorServerCall inference = new TensorServerCall(parts, ctx, headers, model);
+                  TensorServerCall inference =
+                      new TensorServerCall(parts, ctx, headers, model, timer);
                   HttpResponse response = inference.response();
                   inference.received(body, failure);
                   return response;

@@ -21,6 +21,7 @@ import io.rhizome.node.core.engines.ShowRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.api.openai.AnswerRelay;
@@ -71,6 +72,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private final AnswerWriter writer;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final Timers timers;
+  private final PortTimer portTimer;
   private Cancellable timer = () -> {};
   private AnswerRelay relay;
   private StreamHandle call = StreamHandle.NONE;
@@ -93,6 +95,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.headers = headers;
     this.writer = new AnswerWriter(out, ctx.log().partial().channel());
     this.timers = parts.threads().loops().timers();
+    this.portTimer = parts.startTimer();
     String asked = EngineEndpoint.path(ctx);
     // llama.cpp has chats at both paths, other engines only at the longer one.
     this.path =
@@ -111,6 +114,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+    portTimer.onBodyReceived();
     context.execute(
         () -> {
           if (ended && body != null) {
@@ -262,6 +266,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
             passed.put(name, value);
           }
         });
+    RequestTiming served = RequestTiming.parse(engineHeaders.get(RequestTiming.HEADER));
+    if (served != null) {
+      passed.put(RequestTiming.HEADER, portTimer.header(served));
+    }
     String weights = passed.get(StreamReply.WEIGHTS);
     context.execute(
         () -> {

@@ -88,6 +88,7 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
                 InferEndpoint.JSON_BYTES,
                 InferEndpoint.POLICY_AGE,
                 HttpHeaderNames.RETRY_AFTER,
+                HttpHeaderNames.SERVER_TIMING,
                 ApiStyle.RETRY_MILLIS,
                 Reasons.NAME)
             .newDecorator());

@@ -13,6 +13,7 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.ingress.StreamBody;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -40,6 +41,7 @@ final class TensorServerCall implements StreamReply {
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
   private final String model;
+  private final PortTimer timer;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private final HttpResponseWriter out = HttpResponse.streaming();
   private final DeferredCall call = new DeferredCall();
@@ -48,11 +50,13 @@ final class TensorServerCall implements StreamReply {
       InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
       RequestHeaders headers,
-      String model) {
+      String model,
+      PortTimer timer) {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
     this.model = model;
+    this.timer = timer;
   }
 
   /** The answer, which begins when the engine's does. */
@@ -65,6 +69,7 @@ final class TensorServerCall implements StreamReply {
 
   /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+    timer.onBodyReceived();
     if (body == null) {
       fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
       return;
@@ -131,6 +136,7 @@ final class TensorServerCall implements StreamReply {
             head.add(name, value);
           }
         });
+    head.add(RequestTiming.HEADER, timer.header(RequestTiming.in(engineHeaders)));
     var unused = out.tryWrite(head.build());
     answer.complete(out);
   }

@@ -55,7 +55,8 @@ final class VisionEndpoint implements HttpService {
     private final ServiceRequestContext ctx;
     private final RequestHeaders headers;
     private final String contentType;
-    private final DetectionReply reply = new DetectionReply();
+    private final PortTimer timer = parts.startTimer();
+    private final DetectionReply reply = new DetectionReply(timer);
     private final DeferredCall call = new DeferredCall();
 
     Detection(ServiceRequestContext ctx, RequestHeaders headers) {
@@ -98,6 +99,7 @@ final class VisionEndpoint implements HttpService {
     }
 
     private void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+      timer.onBodyReceived();
       if (body == null) {
         reply.fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
         return;

@@ -155,7 +155,10 @@ public final class ForwardService {
         new InboundRequest(
             message, request, arrived + budget, loops.timers(), serving.caller(headers));
     GrpcReply reply =
-        new GrpcReply(call, error -> trailers(serving.report(request, error, arrived), error));
+        new GrpcReply(
+            call,
+            (error, timing) ->
+                trailers(serving.report(request, error, arrived).withTiming(timing), error));
     Cancellable running =
         hop.priority() == HopMetadata.UNCOUNTED
             ? serving.serveUncounted(inbound, reply)

@@ -28,7 +28,8 @@ public interface StreamReply {
    * An engine began to answer.
    *
    * @param status the HTTP status of the engine, which may be an error of its own
-   * @param headers by their names in lower case: the engine's, {@link #SERVED_BY} and {@link #PATH}
+   * @param headers by their names in lower case: the engine's, {@link #SERVED_BY}, {@link #PATH}
+   *     and {@code server-timing}
    */
   void onHead(int status, Map<String, String> headers);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.grpc;
 
+import io.rhizome.node.protocol.RequestTiming;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -88,7 +89,7 @@ class StreamInferTest {
 
   private void answer(int number) {
     byte[] response = ModelInferResponse.newBuilder().setId("r" + number).build().toByteArray();
-    replies.get(number).answer(RawMessages.stream(response));
+    replies.get(number).answer(RawMessages.stream(response), RequestTiming.ZERO);
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.OpenInferenceJson;
@@ -82,7 +83,7 @@ class BridgedRequestsTest {
     }
 
     @Override
-    public void answer(InputStream response) {
+    public void answer(InputStream response, RequestTiming timing) {
       try (response) {
         last.complete(ModelInferResponse.parseFrom(response));
       } catch (IOException e) {

@@ -118,6 +118,11 @@ class LanguageModelEndpointsTest {
   }
 
   @Test
+  void saysWhereTheTimeOfAnEmbeddingWent() throws Exception {
+    RestFixture.assertTimed(embed("{\"model\":\"minilm\",\"input\":\"a cat\"}"));
+  }
+
+  @Test
   void saysWhyTextsCannotBeEmbedded() throws Exception {
     for (String[] bad :
         new String[][] {

@@ -2,6 +2,7 @@
 package io.rhizome.node.request.ports.rest;
 
 import static io.rhizome.node.Patience.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -360,6 +361,13 @@ final class RestFixture implements AutoCloseable {
 
   HttpResponse<byte[]> get(String path) throws IOException, InterruptedException {
     return send(to(path).build());
+  }
+
+  static void assertTimed(HttpResponse<?> answer) {
+    assertThat(answer.headers().allValues("server-timing"))
+        .singleElement()
+        .asString()
+        .matches("network#, queue#, preparation#, model#".replace("#", ";dur=\\d+\\.\\d{3}"));
   }
 
   HttpResponse<byte[]> post(String path, byte[] body, String... headers)

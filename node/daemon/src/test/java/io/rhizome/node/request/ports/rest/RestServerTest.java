@@ -113,6 +113,17 @@ class RestServerTest {
   }
 
   @Test
+  void tellsPagesOfOtherOriginsWhereTheTimeWent() throws Exception {
+    HttpResponse<byte[]> answer = node.post(INFER, GOOD, "Origin", "https://app.example");
+
+    RestFixture.assertTimed(answer);
+    assertThat(answer.headers().firstValue("access-control-expose-headers").orElseThrow())
+        .contains("server-timing");
+    RestFixture.assertTimed(
+        node.post("/v1/models/echo:predict", "{\"instances\":[1]}".getBytes(UTF_8)));
+  }
+
+  @Test
   void anUnreadyNodeAnswers503WithRetryAfter() throws Exception {
     node.ready(false);
     try {

@@ -33,6 +33,7 @@ class VisionEndpointTest {
   @Test
   void answersAsDeepStackDoes() throws Exception {
     HttpResponse<byte[]> answer = post("/v1/vision/custom/eye", "image", THINGS);
+    RestFixture.assertTimed(answer);
 
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(new String(answer.body(), UTF_8))
