@@ -3,6 +3,7 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
+import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
@@ -39,8 +40,15 @@ import org.slf4j.LoggerFactory;
 final class TaskRun implements Reply, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(TaskRun.class);
 
+  /**
+   * An answer from this many bytes, such as ten vectors of 384, is written in less than a
+   * millisecond.
+   */
+  private static final int SHORT_ANSWER_BYTES = 16 << 10;
+
   private final Ingress.Dependencies parts;
   private final TaskRequest task;
+  private final Timers clientLoop;
   private final DeferredCall running = new DeferredCall();
   private final InFlightBytes.Hold hold;
   private final SerialContext context = new SerialContext(this::onDefect);
@@ -51,10 +59,13 @@ final class TaskRun implements Reply, StreamHandle {
   private TaskRequest.@Nullable Answer answer;
   private long wantedPieces;
   private boolean writing;
+  private boolean isShort;
 
-  private TaskRun(Ingress.Dependencies parts, TaskRequest task, StreamReply reply) {
+  private TaskRun(
+      Ingress.Dependencies parts, TaskRequest task, Timers clientLoop, StreamReply reply) {
     this.parts = parts;
     this.task = task;
+    this.clientLoop = clientLoop;
     this.reply = reply;
     this.hold =
         parts
@@ -96,7 +107,7 @@ final class TaskRun implements Reply, StreamHandle {
   /** A request that is ready to run. */
   record Parsed(Ingress.Dependencies parts, TaskRequest task, InboundRequest inbound) {
     StreamHandle start(TrialRequest trial, SampledReplies sampled, StreamReply reply) {
-      TaskRun run = new TaskRun(parts, task, reply);
+      TaskRun run = new TaskRun(parts, task, inbound.timers(), reply);
       try {
         RefusedException.reserveOrThrow(run.hold, task.keptBytes());
         run.running.set(
@@ -135,25 +146,32 @@ final class TaskRun implements Reply, StreamHandle {
   @Override
   public void answer(InputStream response, RequestTiming timing) {
     try (response) {
-      RefusedException.reserveOrThrow(hold, response.available());
+      int bytes = response.available();
+      RefusedException.reserveOrThrow(hold, bytes);
       TaskRequest.Answer body = task.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
-      context.execute(
-          () -> {
-            if (reply != null) {
-              answer = body;
-              reply.onHead(
-                  200,
-                  Map.of(
-                      "content-type", body.contentType(), RequestTiming.HEADER, timing.header()));
-              writeNextPiece();
-            }
-          });
+      Runnable begin = () -> context.execute(() -> begin(body, bytes, timing));
+      // On the client's loop, the head and a short body leave with one wake-up and one system call.
+      if (parts.threads().loops().isCurrentThread()) {
+        begin.run();
+      } else {
+        var unused = clientLoop.schedule(begin, 0);
+      }
     } catch (RefusedException e) {
       fail(e.error());
-    } catch (MalformedException e) {
+    } catch (MalformedException | RejectedExecutionException e) {
       fail(ApiErrors.of(e));
     } catch (IOException e) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+    }
+  }
+
+  private void begin(TaskRequest.Answer body, int responseBytes, RequestTiming timing) {
+    if (reply != null) {
+      answer = body;
+      isShort = responseBytes + task.keptBytes() <= SHORT_ANSWER_BYTES;
+      reply.onHead(
+          200, Map.of("content-type", body.contentType(), RequestTiming.HEADER, timing.header()));
+      writeNextPiece();
     }
   }
 
@@ -164,6 +182,10 @@ final class TaskRun implements Reply, StreamHandle {
     }
     writing = true;
     wantedPieces--;
+    if (isShort) {
+      onPiece(body.next(), body.isComplete());
+      return;
+    }
     try {
       parts
           .threads()

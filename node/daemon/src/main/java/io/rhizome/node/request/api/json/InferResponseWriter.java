@@ -3,6 +3,7 @@ package io.rhizome.node.request.api.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.executor.SmallFloat;
@@ -31,7 +32,10 @@ public final class InferResponseWriter {
   /** The approximate size of every piece but the last. */
   public static final int PIECE_BYTES = 64 << 10;
 
-  private static final JsonFactory JSON = new JsonFactory();
+  /** Has its own printer of real numbers, because that of Java 17 is slow. */
+  static final JsonFactory JSON =
+      JsonFactory.builder().enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER).build();
+
   private static final int FIRST_BYTES = 512;
   private static final int ELEMENTS_A_STEP = 256;
 

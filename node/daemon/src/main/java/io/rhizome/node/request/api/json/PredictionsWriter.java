@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.executor.ByteStrings;
@@ -32,10 +31,9 @@ public final class PredictionsWriter {
   private static final int PIECE_BYTES = 32 << 10;
   private static final Set<String> TABLE_OUTPUTS =
       Set.of("label", "output_label", "prediction", "variable");
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
-  private final JsonGenerator json = JSON.createGenerator(piece);
+  private final JsonGenerator json = InferResponseWriter.JSON.createGenerator(piece);
   private final List<Output> outputs = new ArrayList<>();
   private final long rows;
   private long row;
