@@ -14,7 +14,7 @@ final class FlapRow implements FaultsRow {
   private static final int MAX_PAUSE_MILLIS = 900;
 
   private static int faults(Scale scale) {
-    return scale.of(30, 12);
+    return scale.of(100, 12);
   }
 
   @Override
