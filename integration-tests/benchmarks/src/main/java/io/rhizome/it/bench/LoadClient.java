@@ -83,20 +83,7 @@ public final class LoadClient implements AutoCloseable {
       Duration window,
       Counter counter)
       throws IOException, InterruptedException {
-    return run(new Loop(request, answerBytes, concurrency), leadIn, window, counter);
-  }
-
-  /** Applies load like {@link #run} and returns the {@link CompletionRate}. Suits slow calls. */
-  public double throughput(byte[] request, int concurrency, Duration leadIn, Duration window)
-      throws IOException, InterruptedException {
-    Loop loop = new Loop(request, 1, concurrency);
-    var unused = run(loop, leadIn, window, () -> 0);
-    Samples ends = Samples.merged(loop.slots.stream().map(slot -> slot.endNanos).toList());
-    return CompletionRate.perSecond(ends.toArray());
-  }
-
-  private static Window run(Loop loop, Duration leadIn, Duration window, Counter counter)
-      throws IOException, InterruptedException {
+    Loop loop = new Loop(request, answerBytes, concurrency);
     loop.start();
     try {
       Thread.sleep(leadIn.toMillis());
@@ -159,7 +146,6 @@ public final class LoadClient implements AutoCloseable {
     private final Loop loop;
     private final ManagedChannel channel;
     private final Samples latencies = new Samples();
-    private final Samples endNanos = new Samples();
     private long startNanos;
     private int received;
     private Load.@Nullable Turn turn;
@@ -194,9 +180,7 @@ public final class LoadClient implements AutoCloseable {
     @Override
     public void onClose(Status status, Metadata trailers) {
       if (loop.recording) {
-        long now = System.nanoTime();
-        latencies.add(now - startNanos);
-        endNanos.add(now);
+        latencies.add(System.nanoTime() - startNanos);
       }
       if (!status.isOk()) {
         loop.failure = status.toString();

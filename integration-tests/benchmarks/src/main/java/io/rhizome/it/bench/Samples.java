@@ -22,11 +22,6 @@ public final class Samples {
     return count;
   }
 
-  /** Returns a copy of the samples. */
-  long[] toArray() {
-    return Arrays.copyOf(nanos, count);
-  }
-
   /** Returns the samples of all parts, sorted. */
   public static Samples merged(List<Samples> parts) {
     Samples all = new Samples();

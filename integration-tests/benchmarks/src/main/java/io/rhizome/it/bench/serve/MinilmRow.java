@@ -17,18 +17,15 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** Measures the accuracy and speed of a text model pulled from the hub. */
+/** Measures the accuracy of a text model pulled from the hub. */
 final class MinilmRow implements ServeRow {
   private static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
   private static final int HTTP_OK = 200;
-  private static final int TOKENS = 32;
   private static final int TEXTS_A_REQUEST = 8;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
@@ -39,16 +36,10 @@ final class MinilmRow implements ServeRow {
 
   @Override
   public List<String> method(Scale scale) {
-    List<String> lines = new ArrayList<>();
-    lines.add(
-        "all-MiniLM-L6-v2, pulled as hf://"
-            + REPOSITORY
-            + "; cosine: the least between the node's");
-    lines.add("vectors of the texts in deploy/models/sentences.json, " + TEXTS_A_REQUEST);
-    lines.add("a request, and those of sentence-transformers; then its own tensors for a text of");
-    lines.add(TOKENS + " tokens;");
-    lines.addAll(SpeedComparison.method(scale));
-    return lines;
+    return List.of(
+        "all-MiniLM-L6-v2, pulled as hf://" + REPOSITORY + "; cosine: the least between the node's",
+        "vectors of the texts in deploy/models/sentences.json, " + TEXTS_A_REQUEST,
+        "a request, and those of sentence-transformers");
   }
 
   @Override
@@ -73,16 +64,7 @@ final class MinilmRow implements ServeRow {
   public Readings run(ServeMesh mesh, Scale scale) throws IOException, InterruptedException {
     String downloads = mesh.directory().resolve("downloads").toString();
     mesh.operate("model", "pull", "hf://" + REPOSITORY, "--name", name(), "--downloads", downloads);
-    Path model = mesh.modelFile();
-    double cosine = leastCosine(mesh);
-    Readings readings = new Readings().with("cosine", cosine);
-    try (ReferenceLoop reference = new ReferenceLoop(model)) {
-      SpeedComparison speed = new SpeedComparison(mesh, reference, request(), scale);
-      speed.warmUp();
-      speed.measureBatchShare(readings);
-      speed.measureCpu(readings);
-    }
-    return readings;
+    return new Readings().with("cosine", leastCosine(mesh));
   }
 
   private double leastCosine(ServeMesh mesh) throws IOException {
@@ -128,28 +110,5 @@ final class MinilmRow implements ServeRow {
       otherSquares += b * b;
     }
     return product / Math.sqrt(oneSquares * otherSquares);
-  }
-
-  private ModelInferRequest request() {
-    ModelInferRequest.Builder request = ModelInferRequest.newBuilder().setModelName(name());
-    for (String name : List.of("input_ids", "attention_mask", "token_type_ids")) {
-      ByteBuffer values = ByteBuffer.allocate(TOKENS * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-      for (int i = 0; i < TOKENS; i++) {
-        values.putLong(
-            switch (name) {
-              case "input_ids" -> 2_000 + i;
-              case "attention_mask" -> 1;
-              default -> 0;
-            });
-      }
-      request
-          .addInputs(
-              ModelInferRequest.InferInputTensor.newBuilder()
-                  .setName(name)
-                  .setDatatype("INT64")
-                  .addAllShape(List.of(1L, (long) TOKENS)))
-          .addRawInputContents(ByteString.copyFrom(values.flip()));
-    }
-    return request.build();
   }
 }

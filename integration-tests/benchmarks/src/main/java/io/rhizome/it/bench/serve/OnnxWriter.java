@@ -22,7 +22,6 @@ public final class OnnxWriter {
   public static final String INPUT = "x";
 
   private static final long FLOAT = 1;
-  private static final long INTS = 7;
   private static final long IR_VERSION = 8;
   private static final long OPERATORS = 17;
 
@@ -40,19 +39,8 @@ public final class OnnxWriter {
     this.inputShape = inputShape;
   }
 
-  /** An attribute of a layer. */
-  static ByteString ints(String name, long... values) {
-    ByteString.Output attribute = ByteString.newOutput();
-    write(attribute, 1, name);
-    for (long value : values) {
-      write(attribute, 8, value);
-    }
-    write(attribute, 20, INTS);
-    return attribute.toByteString();
-  }
-
   /** Adds a layer and returns the name of its output. */
-  public String layer(String operator, String[] inputs, ByteString... attributes) {
+  public String layer(String operator, String[] inputs) {
     String output = "t" + names++;
     ByteString.Output node = ByteString.newOutput();
     for (String input : inputs) {
@@ -60,9 +48,6 @@ public final class OnnxWriter {
     }
     write(node, 2, output);
     write(node, 4, operator);
-    for (ByteString attribute : attributes) {
-      write(node, 5, attribute);
-    }
     write(graph, 1, node.toByteString());
     return output;
   }

@@ -12,13 +12,10 @@ import io.rhizome.it.bench.MeshRow;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListModelsRequest;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** A mesh of one node, on loopback. */
 final class ServeMesh implements MeshRow.Workload {
@@ -90,16 +87,6 @@ final class ServeMesh implements MeshRow.Workload {
             .stream()
             .filter(model -> model.getReadyOnCount() > 0)
             .count();
-  }
-
-  /** The largest ONNX file of the node. */
-  Path modelFile() throws IOException {
-    try (Stream<Path> files = Files.walk(node().directory())) {
-      return files
-          .filter(file -> file.toString().endsWith(".onnx"))
-          .max(Comparator.comparingLong(file -> file.toFile().length()))
-          .orElseThrow(() -> new IOException("the node has no ONNX file"));
-    }
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.rhizome.it.bench.MeshRow;
 import java.io.IOException;
 import java.util.Optional;
 
-/** A row of {@link ServeBench}. Rows without a memory limit share one node. */
+/** A row of {@link ServeBench} outside the race. Rows without a memory limit share one node. */
 interface ServeRow extends MeshRow<ServeMesh> {
   @Override
   default Object kind() {

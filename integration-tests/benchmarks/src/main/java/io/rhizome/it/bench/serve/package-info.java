@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code deploy/bench serve}: the cost of serving ONNX models, against loops of ONNX Runtime's own
- * Java API that run in the same minutes.
+ * {@code deploy/bench serve}: a node races the script that a user would write in its place.
  *
  * <p>One real node, asked as clients would ask it. Start reading at {@link
- * io.rhizome.it.bench.serve.ServeBench}, then {@link io.rhizome.it.bench.serve.SpeedComparison}.
+ * io.rhizome.it.bench.serve.ServeBench}, then {@link io.rhizome.it.bench.serve.RaceRow}.
  */
 @NullMarked
 package io.rhizome.it.bench.serve;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
+import io.rhizome.it.bench.LoopbackServer;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;

@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.stream;
 
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.bench.LoopbackServer;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.it.bench.stream;
+package io.rhizome.it.bench;
 
 import io.rhizome.it.PortPlan;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.awaitility.Awaitility;
 
 /** Another project's HTTP server, in a process that listens on loopback. */
-final class LoopbackServer implements AutoCloseable {
+public final class LoopbackServer implements AutoCloseable {
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final int OK = 200;
 
@@ -21,7 +21,7 @@ final class LoopbackServer implements AutoCloseable {
   private final Process process;
 
   /** Starts a program that takes {@code --host} and {@code --port}, and awaits its health. */
-  LoopbackServer(List<String> command) throws IOException {
+  public LoopbackServer(List<String> command) throws IOException {
     List<String> words = new ArrayList<>(command);
     words.addAll(List.of("--host", "127.0.0.1", "--port", Integer.toString(port)));
     ProcessBuilder builder =
@@ -45,15 +45,15 @@ final class LoopbackServer implements AutoCloseable {
     }
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 
-  long pid() {
+  public long pid() {
     return process.pid();
   }
 
-  String url() {
+  public String url() {
     return "http://127.0.0.1:" + port;
   }
 
