@@ -17,8 +17,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs each benchmark that has no whole result of one commit yet. A failure or a miss does not stop
- * the others.
+ * Runs each benchmark that has no whole result of one commit yet. A failure does not stop the
+ * others.
  */
 final class AllBenchmarks {
   /** A benchmark that takes longer hangs. */
@@ -75,11 +75,11 @@ final class AllBenchmarks {
     for (String name : names) {
       ResultFile result = ResultFile.read(results, name);
       boolean ran = result.isWholeRunOf(commit);
-      boolean met = result.figures().stream().allMatch(Figure::meetsThresholds);
+      boolean met = result.figures().stream().allMatch(Figure::passes);
       table.row(
           name,
           minutes.getOrDefault(name, "done before"),
-          !ran ? "NO RESULT" : met ? "passed" : "MISSED");
+          !ran ? "NO RESULT" : met ? "passed" : "FAILED");
       passed &= ran && met;
     }
     System.out.print(table);

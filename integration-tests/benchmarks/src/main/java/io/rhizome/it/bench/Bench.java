@@ -37,7 +37,7 @@ import java.util.TreeMap;
  * <p>{@code NAME [--quick]} runs a benchmark. The command prints the method, a table and {@code
  * NAME key=value ...}, and writes {@code NAME.json}. A full run replaces the published file in
  * {@code integration-tests/results}; a quick run writes below {@code target}. The exit status is 1
- * if a figure misses its threshold and 2 for a usage error. With {@code --check} it writes no file.
+ * if a gate fails or a row aborts, and 2 for a usage error. With {@code --check} it writes no file.
  *
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
  * RowBenchmark}, prints their readings and writes no file. With {@code --check} it also prints the
@@ -275,15 +275,16 @@ public final class Bench {
     }
   }
 
-  /** Prints the misses and the closing line, and returns the exit status. */
+  /** Prints the failures and the closing line, and returns the exit status. */
   private static int conclude(Result result) {
     for (Figure figure : result.allFigures()) {
-      if (!figure.meetsThresholds()) {
+      if (!figure.passes()) {
         System.out.println(
-            figure.name() + " " + figure.text() + " misses " + figure.thresholdText());
+            "FAILED: %s is %s (%s)"
+                .formatted(figure.name(), figure.text(), figure.thresholdText()));
       }
     }
     System.out.println(result.closingLine());
-    return result.meetsThresholds() ? 0 : 1;
+    return result.passes() ? 0 : 1;
   }
 }

@@ -2,19 +2,18 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.ReportTable;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A benchmark figure and its thresholds.
+ * A benchmark figure. If it has a threshold, it is a gate, which must pass.
  *
- * <p>A verdict must hold on any machine. A threshold therefore applies only to a count, a time on
- * the virtual clock, a time that a timer or a link dictates, or a ratio to a reference in the same
- * run. A time that depends on the processor or the disk is {@link #reported}.
+ * <p>A gate is a promise to users, such as nothing lost, a time to recover or a budget; or it
+ * allows a tenth more than the last release takes in the same run; or it proves that the scenario
+ * took place. It must hold on any machine. All else is {@link #reported}, beside its rival or
+ * bound.
  *
  * @param name the name, ending in the unit
  * @param value the measured value; 1 or 0 for a boolean
@@ -70,12 +69,12 @@ public record Figure(
     return new Figure(name, value, null, null, Form.MEASURE);
   }
 
-  /** Creates a figure with an upper threshold. */
+  /** Creates a gate with an upper threshold. */
   public static Figure required(String name, double value, double atMost) {
     return new Figure(name, value, atMost, null, Form.MEASURE);
   }
 
-  /** Creates a figure with a lower threshold. */
+  /** Creates a gate with a lower threshold. */
   public static Figure requiredAtLeast(String name, double value, double atLeast) {
     return new Figure(name, value, null, atLeast, Form.MEASURE);
   }
@@ -100,21 +99,14 @@ public record Figure(
     return Double.isNaN(value) ? this : new Figure(name, value, atMost, atLeast, Form.COUNT, rival);
   }
 
-  /** Returns this figure with an upper threshold, unless it was skipped. */
-  public Figure limitedTo(double threshold) {
-    return form == Form.SKIPPED ? this : new Figure(name, value, threshold, atLeast, form, rival);
-  }
-
-  /**
-   * Returns this figure as a ratio to a rival. A loss is listed even if it meets the thresholds.
-   */
+  /** Returns this figure as a ratio to a rival. A loss is listed, but fails no run. */
   public Figure against(String rivalName, Better better) {
     return new Figure(name, value, atMost, atLeast, form, new Rival(rivalName, better));
   }
 
   /** Returns a table of the figures and their thresholds. */
   public static ReportTable table(List<Figure> closing, List<Figure> further) {
-    ReportTable table = new ReportTable("figure", "measured", "required");
+    ReportTable table = new ReportTable("figure", "measured", "gate");
     for (Figure figure : Stream.concat(closing.stream(), further.stream()).toList()) {
       table.row(figure.name(), figure.text(), figure.thresholdText());
     }
@@ -126,40 +118,32 @@ public record Figure(
     return new Figure(name, value ? 1 : 0, null, 1.0, Form.TRUTH);
   }
 
-  /** Returns true if the figure meets its thresholds, has none, or was skipped. */
-  boolean meetsThresholds() {
+  /** Returns false for a failed gate, and for any figure that an aborted row has left unknown. */
+  boolean passes() {
     return form == Form.SKIPPED
-        || ((atMost == null || value <= atMost) && (atLeast == null || value >= atLeast));
+        || (!Double.isNaN(value)
+            && (atMost == null || value <= atMost)
+            && (atLeast == null || value >= atLeast));
   }
 
-  /** Returns true if the figure has a threshold or a rival. */
-  boolean isJudged() {
-    return atMost != null || atLeast != null || rival != null;
+  boolean isGate() {
+    return atMost != null || atLeast != null;
   }
 
-  /** Returns the words for a missed threshold, a loss to the rival, or both. */
-  Optional<String> shortfall() {
-    List<String> words = new ArrayList<>();
-    if (!meetsThresholds()) {
-      words.add("missed");
-    }
-    if (rival != null
+  /** Returns true if a rival did better. */
+  boolean isBehind() {
+    return rival != null
         && form != Form.SKIPPED
-        && (rival.better() == Better.LOWER ? value > 1 : value < 1)) {
-      words.add("behind " + rival.name());
-    }
-    return words.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", words));
+        && (rival.better() == Better.LOWER ? value > 1 : value < 1);
+  }
+
+  /** Returns the rival's name, or an empty text. */
+  String rivalName() {
+    return rival == null ? "" : rival.name();
   }
 
   /** Returns the threshold as text. */
   public String thresholdText() {
-    return thresholdText(form, atMost, atLeast);
-  }
-
-  static String thresholdText(Form form, @Nullable Double atMost, @Nullable Double atLeast) {
-    if (atLeast != null && atMost != null) {
-      return text(form, atLeast) + " to " + text(form, atMost);
-    }
     if (atLeast != null) {
       return form == Form.TRUTH ? text(form, atLeast) : "at least " + text(form, atLeast);
     }

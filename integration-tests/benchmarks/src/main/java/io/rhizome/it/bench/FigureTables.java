@@ -14,14 +14,13 @@ import java.util.TreeMap;
 
 /**
  * Generates the tables in {@code docs/design/benchmarks.md} from the result files. A block of the
- * page is named after a benchmark, or after a benchmark and one of its rows. One more block lists
- * the misses of all.
+ * page is named after a benchmark, or after a benchmark and one of its rows. Two more blocks list
+ * the {@link Shortfalls} of all.
  *
- * <p>A table has every figure with a threshold or a rival. It has another figure only if the text
- * of its section names it. Counts that must be zero, and are, share one line.
+ * <p>A benchmark has a table of figures and one of gates. A figure without a rival appears only if
+ * the text of its section names it. Counts that must be zero, and are, share one line.
  */
 final class FigureTables {
-  private static final String MISSES = "all misses";
   private static final String NO_RUN = "No current run is published.\n";
 
   private FigureTables() {}
@@ -31,9 +30,7 @@ final class FigureTables {
    *
    * @throws IOException if the page lacks the block of a result
    */
-  static String update(
-      String text, Map<String, ResultFile> results, List<UnpublishedMiss> unpublished)
-      throws IOException {
+  static String update(String text, Map<String, ResultFile> results) throws IOException {
     MarkedPage page = new MarkedPage(text);
     for (String benchmark : results.keySet()) {
       page = page.with(benchmark, "");
@@ -49,7 +46,9 @@ final class FigureTables {
         page = page.with(block, renderStudy(result.readings(words[1])));
       }
     }
-    return page.with(MISSES, MissTable.render(all, unpublished)).text();
+    return page.with("failed gates", Shortfalls.failedGates(all))
+        .with("all rivals", Shortfalls.behindRivals(all))
+        .text();
   }
 
   /** Shows the readings {@code VARIANT: MEASURE}, each with the half of its interval. */
@@ -82,23 +81,27 @@ final class FigureTables {
     if (result.figures().isEmpty()) {
       return NO_RUN;
     }
-    StringBuilder table = new StringBuilder(caption(result));
-    table.append("| figure | measured | required |\n|---|---|---|\n");
+    StringBuilder figures = new StringBuilder();
+    StringBuilder gates = new StringBuilder();
     List<String> zeros = new ArrayList<>();
     for (Figure figure : result.figures()) {
       String name = "`" + figure.name() + "`";
       if (figure.text().equals("0") && Double.valueOf(0).equals(figure.atMost())) {
         zeros.add(name);
-      } else if (figure.isJudged() || sectionText.contains(name)) {
-        String verdict = figure.shortfall().map(words -> ", **" + words + "**").orElse("");
-        table.append(
-            "| %s | %s | %s%s |\n".formatted(name, figure.text(), figure.thresholdText(), verdict));
+      } else if (figure.isGate()) {
+        String limit = figure.thresholdText() + (figure.passes() ? "" : ": **failed**");
+        gates.append("| %s | %s | %s |\n".formatted(name, figure.text(), limit));
+      } else if (figure.rival() != null || sectionText.contains(name)) {
+        String rival = (figure.isBehind() ? "behind " : "") + figure.rivalName();
+        figures.append("| %s | %s | %s |\n".formatted(name, figure.text(), rival));
       }
     }
     if (!zeros.isEmpty()) {
-      table.append("| %s | 0 | 0 |\n".formatted(String.join(", ", zeros)));
+      gates.append("| %s | 0 | 0 |\n".formatted(String.join(", ", zeros)));
     }
-    return table.toString();
+    return caption(result)
+        + (figures.isEmpty() ? "" : "\n| figure | measured | rival |\n|---|---|---|\n" + figures)
+        + (gates.isEmpty() ? "" : "\n| gate | measured | limit |\n|---|---|---|\n" + gates);
   }
 
   private static String caption(ResultFile result) {
@@ -113,7 +116,7 @@ final class FigureTables {
     keptByCommit.remove(result.origin().shortCommit());
     List<String> kept = new ArrayList<>();
     keptByCommit.forEach((commit, rows) -> kept.add(String.join(", ", rows) + " at " + commit));
-    return "%s, commit %s%s:\n\n"
+    return "%s, commit %s%s:\n"
         .formatted(
             result.machine(),
             result.origin().shortCommit(),

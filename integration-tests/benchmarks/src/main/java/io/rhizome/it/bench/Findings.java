@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reading is addressed as {@code ROW.READING}, or as {@code READING} if the name is unique.
  * Readings of skipped rows are ignored, and a figure with no other readings is skipped. Any other
- * missing reading, such as that of an aborted row, makes the figure NaN, which misses every
- * threshold.
+ * missing reading, such as that of an aborted row, makes the figure NaN, which fails the run.
  */
 public final class Findings {
   private final Map<String, Map<String, Double>> readings = new LinkedHashMap<>();
@@ -56,12 +55,22 @@ public final class Findings {
     return figure(figure, Double::sum, null, null, reading);
   }
 
-  /** Returns the maximum of the readings, with an upper threshold. */
+  /** Returns the maximum of the readings, without a threshold. */
+  public Figure highest(String figure, String... readingNames) {
+    return figure(figure, Math::max, null, null, readingNames);
+  }
+
+  /** Returns the minimum of the readings, without a threshold. */
+  public Figure lowest(String figure, String... readingNames) {
+    return figure(figure, Math::min, null, null, readingNames);
+  }
+
+  /** Returns a gate on the maximum of the readings. */
   public Figure atMost(String figure, double threshold, String... readingNames) {
     return figure(figure, Math::max, threshold, null, readingNames);
   }
 
-  /** Returns the minimum of the readings, with a lower threshold. */
+  /** Returns a gate on the minimum of the readings. */
   public Figure atLeast(String figure, double threshold, String... readingNames) {
     return figure(figure, Math::min, null, threshold, readingNames);
   }

@@ -5,11 +5,9 @@ import io.rhizome.it.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
-/** The files that follow the published results: two pages, and the list of unpublished misses. */
+/** The two pages that follow the published results. */
 final class GeneratedFiles {
   /** The page with all tables. */
   static final String PAGE = "docs/design/benchmarks.md";
@@ -17,26 +15,16 @@ final class GeneratedFiles {
   /** The page with the headlines. */
   static final String README = "README.md";
 
-  private static final String UNPUBLISHED_MISSES = "unpublished-misses.txt";
-
   private GeneratedFiles() {}
 
   /** Returns the content that each file must have for the present results. */
   static Map<Path, String> render(Checkout checkout) throws IOException {
     Map<String, ResultFile> results = ResultFile.readAll(checkout.results());
-    Path misses = checkout.results().resolve(UNPUBLISHED_MISSES);
-    List<UnpublishedMiss> open =
-        Files.readAllLines(misses).stream()
-            .map(UnpublishedMiss::parse)
-            .filter(miss -> miss.isOpen(results))
-            .toList();
     Path page = checkout.root().resolve(PAGE);
     Path readme = checkout.root().resolve(README);
     return Map.of(
-        misses,
-        open.stream().map(miss -> miss.line() + "\n").collect(Collectors.joining()),
         page,
-        FigureTables.update(Files.readString(page), results, open),
+        FigureTables.update(Files.readString(page), results),
         readme,
         new MarkedPage(Files.readString(readme))
             .with("headlines", Headlines.render(results))

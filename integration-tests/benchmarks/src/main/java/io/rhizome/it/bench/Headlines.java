@@ -9,15 +9,33 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates the README's table of figures from the result files. Each row shows one figure beside
- * its threshold. It appears if that figure was measured, whether it is good or not.
+ * Generates the README's table of figures from the result files. A row appears if its figure was
+ * measured, whether it is good or not.
  */
 final class Headlines {
-  private static final String HEADER = "| figure | measured | aim |\n|---|---|---|\n";
+  private static final String HEADER = "| figure | measured |\n|---|---|\n";
   private static final Pattern DECIMAL = Pattern.compile("\\d+\\.\\d+");
 
   private static final List<Headline> ALL =
       List.of(
+          new Headline(
+              "serve",
+              "photo",
+              "Time to classify a photo",
+              "with ResNet-50, relative to a FastAPI script with the faster of ONNX Runtime and OpenVINO",
+              "×"),
+          new Headline(
+              "serve",
+              "document",
+              "Time to embed 64 passages",
+              "with MiniLM, relative to that script",
+              "×"),
+          new Headline(
+              "serve",
+              "beside",
+              "Time to embed a query",
+              "while three clients send such passages, relative to that script",
+              "×"),
           new Headline(
               "faults",
               "gap_kill_ms",
@@ -68,7 +86,7 @@ final class Headlines {
    *
    * @param subject what the figure measures, as the text of the link to its benchmark
    * @param conditions the scenario, and the rival if there is one
-   * @param unit follows both the value and the threshold
+   * @param unit follows the value
    */
   private record Headline(
       String benchmark, String figure, String subject, String conditions, String unit) {
@@ -77,16 +95,16 @@ final class Headlines {
     }
 
     private String row(Figure measured) {
-      String verdict = measured.meetsThresholds() ? measured.shortfall().orElse("") : "missed";
-      return "| [%s](%s#%s) %s | %s | %s%s |\n"
+      String verdict =
+          !measured.passes() ? ", **fails its gate**" : measured.isBehind() ? ", behind" : "";
+      return "| [%s](%s#%s) %s | %s%s |\n"
           .formatted(
               subject,
               GeneratedFiles.PAGE,
               benchmark,
               conditions,
               withoutTrailingZeros(measured.text()) + unit,
-              withoutTrailingZeros(measured.thresholdText()) + unit,
-              verdict.isEmpty() ? "" : ": **" + verdict + "**");
+              verdict);
     }
   }
 
@@ -97,7 +115,7 @@ final class Headlines {
     return rows.isEmpty() ? "" : HEADER + rows;
   }
 
-  /** Shortens numbers without rounding, which could make a miss look like its threshold. */
+  /** Shortens numbers without rounding, which could make a loss look like a draw. */
   private static String withoutTrailingZeros(String text) {
     return DECIMAL
         .matcher(text)

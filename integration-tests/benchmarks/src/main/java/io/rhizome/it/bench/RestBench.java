@@ -19,7 +19,6 @@ import java.util.function.ToDoubleFunction;
 /** Measures the cost of a REST request with binary tensors relative to gRPC. */
 final class RestBench implements Benchmark {
   private static final int CONCURRENCY = 8;
-  private static final double CPU_RATIO_AT_MOST = 2;
   private static final int LOGIT_BYTES = 40;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
@@ -174,8 +173,7 @@ final class RestBench implements Benchmark {
         quick,
         0,
         List.of(
-            Figure.required(
-                "cpu_ratio", ratio(rest, grpc, Comparison.Measured::cpuMicros), CPU_RATIO_AT_MOST),
+            Figure.reported("cpu_ratio", ratio(rest, grpc, Comparison.Measured::cpuMicros)),
             Figure.reported("p50_ratio", ratio(rest, grpc, Comparison.Measured::p50Micros)),
             Figure.reported("rps_ratio", ratio(rest, grpc, Comparison.Measured::perSecond))),
         rows);

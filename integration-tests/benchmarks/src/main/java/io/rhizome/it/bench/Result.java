@@ -102,9 +102,9 @@ public record Result(
     return Stream.concat(figures.stream(), further.stream()).toList();
   }
 
-  /** Returns true if every figure meets its thresholds. */
-  boolean meetsThresholds() {
-    return allFigures().stream().allMatch(Figure::meetsThresholds);
+  /** Returns true if every gate passes and no row was aborted. */
+  boolean passes() {
+    return allFigures().stream().allMatch(Figure::passes);
   }
 
   /** {@code NAME key=value ... (skipped PART: reason)}: the line that a run ends with. */

@@ -9,7 +9,7 @@ import java.time.Duration;
  * <p>A quick run repeats the same method less often. It has fewer rounds, seeds or measured
  * requests, but the same rows, meshes, loads, faults, warm-up and compilers as a full run. Only
  * {@code wan} and {@code sources} also shorten their faults and waits, which take minutes, and
- * {@code swarm} its files.
+ * {@code swarm} its files. The race of {@code serve} shortens its turns and its warm-up.
  *
  * @param quick true for fewer repetitions
  * @param seed the random seed

@@ -15,8 +15,10 @@ class FigureTablesTest {
 
   private static final String HOP_PAGE =
       """
-      <!-- figures of all misses -->
-      <!-- end of all misses -->
+      <!-- figures of failed gates -->
+      <!-- end of failed gates -->
+      <!-- figures of all rivals -->
+      <!-- end of all rivals -->
       <!-- figures of hop -->
       | old |
       <!-- end of hop -->
@@ -29,8 +31,8 @@ class FigureTablesTest {
         .write(results, new Commit(commit, false), MACHINE);
   }
 
-  private String update(String page, UnpublishedMiss... unpublished) throws IOException {
-    return FigureTables.update(page, ResultFile.readAll(results), List.of(unpublished));
+  private String update(String page) throws IOException {
+    return FigureTables.update(page, ResultFile.readAll(results));
   }
 
   @Test
@@ -43,8 +45,7 @@ class FigureTablesTest {
         Figure.reported("x", 12),
         Figure.reported("unnamed", 13),
         Figure.none("lost", 0),
-        Figure.none("late", 0),
-        new Figure("both", 1, 1.1, 0.9, Figure.Form.MEASURE));
+        Figure.none("late", 0));
     write(
         "hop-x",
         "unknown",
@@ -53,8 +54,10 @@ class FigureTablesTest {
         Figure.requiredTrue("same", true));
     String page =
         """
-        <!-- figures of all misses -->
-        <!-- end of all misses -->
+        <!-- figures of failed gates -->
+        <!-- end of failed gates -->
+        <!-- figures of all rivals -->
+        <!-- end of all rivals -->
         Another section names `unnamed`.
         <!-- figures of hop-x -->
         <!-- end of hop-x -->
@@ -69,20 +72,23 @@ class FigureTablesTest {
     assertThat(update(page))
         .isEqualTo(
             """
-            <!-- figures of all misses -->
-            | benchmark | figure | measured | required | verdict |
-            |---|---|---|---|---|
-            | [`hop-x`](#hop-x) | `late_ms` | 53.9 | at most 53.1 | missed |
-            | [`hop-x`](#hop-x) | `lost` | 2 | at most 0 | missed |
-            <!-- end of all misses -->
+            <!-- figures of failed gates -->
+            | benchmark | gate | measured | limit |
+            |---|---|---|---|
+            | [`hop-x`](#hop-x) | `late_ms` | 53.9 | at most 53.1 |
+            | [`hop-x`](#hop-x) | `lost` | 2 | at most 0 |
+            <!-- end of failed gates -->
+            <!-- figures of all rivals -->
+            No published figure is behind a rival.
+            <!-- end of all rivals -->
             Another section names `unnamed`.
             <!-- figures of hop-x -->
             a cpu, 2 cores, 1024 MiB, Java 17, commit unknown:
 
-            | figure | measured | required |
+            | gate | measured | limit |
             |---|---|---|
-            | `late_ms` | 53.9 | at most 53.1, **missed** |
-            | `lost` | 2 | at most 0, **missed** |
+            | `late_ms` | 53.9 | at most 53.1: **failed** |
+            | `lost` | 2 | at most 0: **failed** |
             | `same` | true | true |
             <!-- end of hop-x -->
             ## hop
@@ -90,12 +96,14 @@ class FigureTablesTest {
             <!-- figures of hop -->
             a cpu, 2 cores, 1024 MiB, Java 17, commit 0123456789:
 
-            | figure | measured | required |
+            | figure | measured | rival |
+            |---|---|---|
+            | `x` | 12.0 |  |
+
+            | gate | measured | limit |
             |---|---|---|
             | `heal_s` | 1.400 | at most 2.500 |
             | `ratio` | 0.500 | at least 0.400 |
-            | `x` | 12.0 | reported |
-            | `both` | 1.000 | 0.900 to 1.100 |
             | `lost`, `late` | 0 | 0 |
             <!-- end of hop -->
             after
@@ -107,14 +115,16 @@ class FigureTablesTest {
     write("start", "0123456789abcdef", Figure.required("ready_s", 2.49996, 2.49995));
     String page =
         """
-        <!-- figures of all misses -->
-        <!-- end of all misses -->
+        <!-- figures of failed gates -->
+        <!-- end of failed gates -->
+        <!-- figures of all rivals -->
+        <!-- end of all rivals -->
         <!-- figures of start -->
         <!-- end of start -->
         """;
 
     assertThat(update(page))
-        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published figure misses");
+        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published gate fails");
   }
 
   @Test
@@ -128,28 +138,29 @@ class FigureTablesTest {
   }
 
   @Test
-  void listsEachLossToARivalWhateverItsThreshold() throws IOException {
+  void listsEachLossToARivalAndFailsNoGateForIt() throws IOException {
     write(
         "hop",
         "abc",
         Figure.reported("slower", 1.2).against("A", Figure.Better.LOWER),
-        Figure.requiredAtLeast("fewer", 0.9, 0.8).against("B", Figure.Better.HIGHER),
-        Figure.required("both", 2, 1.5).against("C", Figure.Better.LOWER),
+        Figure.reported("fewer", 0.9).against("B", Figure.Better.HIGHER),
         Figure.reported("faster", 0.5).against("D", Figure.Better.LOWER),
         Figure.reported("level", 1).against("E", Figure.Better.HIGHER));
 
     assertThat(update(HOP_PAGE))
         .contains(
             """
-            | [`hop`](#hop) | `slower` | 1.200 | reported | behind A |
-            | [`hop`](#hop) | `fewer` | 0.900 | at least 0.800 | behind B |
-            | [`hop`](#hop) | `both` | 2.000 | at most 1.500 | missed, behind C |
-            <!-- end of all misses -->
-            """);
+            | [`hop`](#hop) | `slower` | 1.200 | A |
+            | [`hop`](#hop) | `fewer` | 0.900 | B |
+            <!-- end of all rivals -->
+            """,
+            "No published gate fails",
+            "| `slower` | 1.200 | behind A |",
+            "| `faster` | 0.500 | D |");
   }
 
   @Test
-  void listsSkippedFiguresThatHaveAThresholdOrARival() throws IOException {
+  void showsSkippedFiguresThatHaveAGateOrARival() throws IOException {
     write(
         "hop",
         "abc",
@@ -157,16 +168,16 @@ class FigureTablesTest {
         Figure.skipped("reported"),
         Figure.skipped("compared").against("A", Figure.Better.HIGHER));
 
-    assertThat(update(HOP_PAGE)).contains("| [`hop`](#hop) | `required`, `compared` |\n");
+    assertThat(update(HOP_PAGE))
+        .contains("| [`hop`](#hop) | `required` | skipped |", "| `compared` | skipped | A |");
   }
 
   @Test
   void withdrawsTheTableOfADeletedResultAndRestoresItWithANewOne() throws IOException {
-    String withdrawn = update(HOP_PAGE, UnpublishedMiss.parse("hop lost a quick run lost one"));
+    String withdrawn = update(HOP_PAGE);
     assertThat(withdrawn)
         .contains(
             "<!-- figures of hop -->\nNo current run is published.\n",
-            "| [`hop`](#hop) | `lost` | a quick run lost one |",
             "No current run is published of [`hop`](#hop).");
 
     write("hop", "abc", Figure.none("lost", 0));

@@ -61,13 +61,13 @@ final class FiguresTest {
 
   @Test
   void aFigureBeyondItsThresholdFails() {
-    assertThat(result(2.0).meetsThresholds()).isTrue();
-    assertThat(result(2.5).meetsThresholds()).isTrue();
-    assertThat(result(2.6).meetsThresholds()).isFalse();
-    assertThat(result(Double.NaN).meetsThresholds()).isFalse();
-    assertThat(Figure.requiredAtLeast("ratio", 0.4, 0.4).meetsThresholds()).isTrue();
-    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).meetsThresholds()).isFalse();
-    assertThat(Figure.requiredAtLeast("ratio", Double.NaN, 0.4).meetsThresholds()).isFalse();
+    assertThat(result(2.0).passes()).isTrue();
+    assertThat(result(2.5).passes()).isTrue();
+    assertThat(result(2.6).passes()).isFalse();
+    assertThat(result(Double.NaN).passes()).isFalse();
+    assertThat(Figure.requiredAtLeast("ratio", 0.4, 0.4).passes()).isTrue();
+    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).passes()).isFalse();
+    assertThat(Figure.requiredAtLeast("ratio", Double.NaN, 0.4).passes()).isFalse();
     assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).thresholdText())
         .isEqualTo("at least 0.400");
   }
@@ -76,15 +76,15 @@ final class FiguresTest {
   void formatsCountsAndBooleans() {
     Figure lost = Figure.none("lost", 2);
     assertThat(lost.text()).isEqualTo("2");
-    assertThat(lost.meetsThresholds()).isFalse();
+    assertThat(lost.passes()).isFalse();
     assertThat(lost.thresholdText()).isEqualTo("at most 0");
-    assertThat(Figure.none("lost", 0).meetsThresholds()).isTrue();
+    assertThat(Figure.none("lost", 0).passes()).isTrue();
     assertThat(Figure.counted("acked", 12_000).text()).isEqualTo("12000");
     Figure truth = Figure.requiredTrue("linearizable", true);
     assertThat(truth.text()).isEqualTo("true");
     assertThat(truth.thresholdText()).isEqualTo("true");
-    assertThat(truth.meetsThresholds()).isTrue();
-    assertThat(Figure.requiredTrue("linearizable", false).meetsThresholds()).isFalse();
+    assertThat(truth.passes()).isTrue();
+    assertThat(Figure.requiredTrue("linearizable", false).passes()).isFalse();
   }
 
   @Test

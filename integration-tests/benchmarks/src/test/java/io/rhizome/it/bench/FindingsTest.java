@@ -24,6 +24,17 @@ final class FindingsTest {
   }
 
   @Test
+  void aFigureWithoutAGateFailsOnlyIfItsRowWasAborted() {
+    Figure behind =
+        findings.highest("gap", "kill.gap_ms", "hang.gap_ms").against("A", Figure.Better.LOWER);
+
+    assertThat(behind.value()).isEqualTo(60);
+    assertThat(behind.passes()).isTrue();
+    assertThat(findings.lowest("gap", "kill.gap_ms", "hang.gap_ms").value()).isEqualTo(40);
+    assertThat(findings.lowest("gap", "kill.gap_ms", "relay.gap_ms").passes()).isFalse();
+  }
+
+  @Test
   void sumsCountsThatMustBeZero() {
     assertThat(findings.none("lost", "kill.lost", "hang.lost").text()).isEqualTo("3");
   }
@@ -41,7 +52,7 @@ final class FindingsTest {
     Figure relay = findings.atMost("gap_relay_ms", 500, "relay.gap_ms");
     assertThat(relay.text()).isEqualTo("skipped");
     assertThat(relay.thresholdText()).isEqualTo("at most 500.0");
-    assertThat(relay.meetsThresholds()).isTrue();
+    assertThat(relay.passes()).isTrue();
   }
 
   @Test
@@ -49,7 +60,7 @@ final class FindingsTest {
     Figure broken = findings.none("lost", "kill.lost", "relay.lost");
 
     assertThat(broken.text()).isEqualTo("NaN");
-    assertThat(broken.meetsThresholds()).isFalse();
+    assertThat(broken.passes()).isFalse();
   }
 
   @Test
@@ -66,7 +77,7 @@ final class FindingsTest {
         .isEqualTo(
             "faults gap_relay_ms=skipped (skipped relay, lossy: there is no tc)"
                 + " (skipped soak: only in a full run)");
-    assertThat(result.meetsThresholds()).isTrue();
+    assertThat(result.passes()).isTrue();
   }
 
   @Test

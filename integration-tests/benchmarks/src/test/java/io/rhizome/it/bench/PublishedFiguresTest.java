@@ -63,20 +63,19 @@ final class PublishedFiguresTest {
   }
 
   @Test
-  void aHeadlineShowsItsFigureBesideTheThresholdAndAdmitsAMiss() throws IOException {
+  void aHeadlineShowsItsFigureAndAdmitsAFailedGate() throws IOException {
     assertThat(headlines("faults", Figure.required("gap_kill_ms", 84.2, 250)))
         .contains("benchmarks.md#faults")
-        .endsWith("| 84.2 ms | at most 250 ms |\n");
+        .endsWith("| 84.2 ms |\n");
     assertThat(headlines("faults", Figure.required("gap_kill_ms", 250.1, 250)))
-        .endsWith("| 250.1 ms | at most 250 ms: **missed** |\n");
+        .endsWith("| 250.1 ms, **fails its gate** |\n");
   }
 
   @Test
-  void aHeadlineAdmitsALossToItsRivalWithinTheThreshold() throws IOException {
-    Figure slower =
-        Figure.required("p50_added_ratio", 1.2, 1.3).against("a proxy", Figure.Better.LOWER);
+  void aHeadlineAdmitsALossToItsRival() throws IOException {
+    Figure slower = Figure.reported("p50_added_ratio", 1.2).against("a proxy", Figure.Better.LOWER);
 
-    assertThat(headlines("hop", slower)).endsWith("| 1.2× | at most 1.3×: **behind a proxy** |\n");
+    assertThat(headlines("hop", slower)).endsWith("| 1.2×, behind |\n");
   }
 
   @Test
@@ -85,12 +84,11 @@ final class PublishedFiguresTest {
   }
 
   @Test
-  void anUnpublishedMissStaysUntilAPublishedRunHasMeasuredItsFigure() throws IOException {
-    UnpublishedMiss miss = UnpublishedMiss.parse("hop lost a quick run lost one");
+  void theHeadlinesLeadWithARealModel() throws IOException {
+    publish("faults", Map.of(), Figure.required("gap_kill_ms", 84.2, 250));
 
-    assertThat(miss.isOpen(Map.of())).isTrue();
-    assertThat(miss.isOpen(publish("hop", Map.of(), Figure.skipped("lost")))).isTrue();
-    assertThat(miss.isOpen(publish("hop", Map.of(), Figure.none("lost", 0)))).isFalse();
+    assertThat(headlines("serve", Figure.reported("photo", 0.9)))
+        .containsSubsequence("ResNet-50", "| 0.9× |", "| 84.2 ms |");
   }
 
   private String headlines(String benchmark, Figure figure) throws IOException {

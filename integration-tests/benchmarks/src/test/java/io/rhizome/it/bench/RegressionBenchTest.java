@@ -42,7 +42,7 @@ final class RegressionBenchTest {
 
   @Test
   void aMissThatNewProcessesDoNotRepeatPasses() throws Exception {
-    assertThat(hopAfter(new Ratios(1.3, 1), new Ratios(1, 1.05)).meetsThresholds()).isTrue();
+    assertThat(hopAfter(new Ratios(1.3, 1), new Ratios(1, 1.05)).passes()).isTrue();
   }
 
   @Test
@@ -50,6 +50,6 @@ final class RegressionBenchTest {
     Figure hop = hopAfter(new Ratios(1, 1.2), new Ratios(1.12, 1), new Ratios(1, 1.15));
 
     assertThat(hop.text()).isEqualTo("1.120");
-    assertThat(hop.meetsThresholds()).isFalse();
+    assertThat(hop.passes()).isFalse();
   }
 }

@@ -68,7 +68,7 @@ final class RowBenchmarkTest {
     Result result =
         new TwoRows(new Scale(false, 1)).run(Checkout.find(), List.of("short"), ResultFile.NONE);
 
-    assertThat(result.meetsThresholds()).isTrue();
+    assertThat(result.passes()).isTrue();
     assertThat(result.closingLine()).isEqualTo("two ran=1 (skipped long: not chosen)");
   }
 

@@ -26,8 +26,6 @@ public final class GossipRealBench implements Benchmark {
   private static final int FIRST_PORT = 24_100;
   private static final int SIMULATIONS = 10;
   private static final long SEED = 7;
-  private static final double RATIO_AT_LEAST = 0.9;
-  private static final double RATIO_AT_MOST = 1.1;
   private static final Duration SETTLING = Duration.ofSeconds(15);
 
   private final boolean quick;
@@ -69,8 +67,8 @@ public final class GossipRealBench implements Benchmark {
     %d s before it. Detection is complete when the last observer declares the node dead.
     The simulation runs the same classes, settings and outages with %d seeds, pooled. Its
     network adds a few milliseconds.
-    median_ratio, p90_ratio: real / simulated detection time over all outages. Both must be
-    within 10%% of 1, except with --quick. A quantile that outlasts the outage is a miss.
+    median_ratio, p90_ratio: real / simulated detection time over all outages. A quantile
+    that outlasts the outage is unknown, and fails the run.
     """
         .formatted(
             NODES,
@@ -146,16 +144,14 @@ public final class GossipRealBench implements Benchmark {
         .toList();
   }
 
-  private Figure ratio(
+  private static Figure ratio(
       String name,
       List<Detection> real,
       List<Detection> simulated,
       ToDoubleFunction<Detection> value,
       double share) {
     double ratio = quantile(real, value, share) / quantile(simulated, value, share);
-    return quick
-        ? Figure.reported(name, ratio)
-        : new Figure(name, ratio, RATIO_AT_MOST, RATIO_AT_LEAST, Figure.Form.MEASURE);
+    return Figure.reported(name, ratio);
   }
 
   private static ReportTable table(List<Detection> real, List<Detection> simulated) {

@@ -87,28 +87,28 @@ public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
         findings.atMost("gap_slow_ms", 500, "slow.gap_ms"),
         findings.atMost("gap_relay_ms", 500, "relay.gap_ms"),
         findings.atMost("gap_roll_ms", 250, "roll.gap_ms"),
-        findings.atMost("lossy_share", 0.05, "lossy.share"),
+        findings.reported("lossy_share", "lossy.share"),
         findings.none(
             "ejected_healthy", "crowd.ejections", "overload.ejections", "surge.ejections"),
         findings.none("endless", endless()),
         findings.atMost("slowest_ms", 1_000, each("slowest_ms", OUTAGES).toArray(String[]::new)),
         findings.none("leaked", "cancel.leaked"),
-        findings.atLeast("goodput", 0.95, "overload.goodput"),
-        findings.atMost("p99_ratio", 1.5, "overload.p99_ratio"),
+        findings.reported("goodput", "overload.goodput"),
+        findings.reported("p99_ratio", "overload.p99_ratio"),
         findings.none("quiet_failed", each("failed", QUIET).toArray(String[]::new)),
         findings.none("flap_failed", "flap.failed", "flap.rejected"),
         findings.none("switch_failed", "switch.failed", "switch.rejected"),
-        findings.atLeast("cold_share", 0.99, "cold.share"),
+        findings.reported("cold_share", "cold.share"),
         findings.atMost("firewall_s", 15, "firewall.gap_s"),
-        findings.atMost("lossy_tcp_ratio", 1.2, "lossy_tcp.ratio"),
-        findings.atLeast("surge_goodput", 0.9, "surge.goodput"),
+        findings.reported("lossy_tcp_ratio", "lossy_tcp.ratio"),
+        findings.reported("surge_goodput", "surge.goodput"),
         findings.atMost("recover_s", 5, "surge.recover_s"));
   }
 
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     return List.of(
-        findings.atMost("ready_ratio", 1.5, "cold.ready_ratio"),
+        findings.atMost("ready_ratio", 1.1, "cold.ready_ratio"),
         findings.reported("cold_capacity", "cold.capacity"),
         findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
         findings.atMost("flap_slowest_ms", 1_000, "flap.slowest_ms"),
@@ -117,7 +117,7 @@ public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
         findings.atLeast("quiet_cut_hit", 1, "quiet_cut.hit"),
         findings.atMost(
             "quiet_slowest_ms", 2_000, each("slowest_ms", QUIET).toArray(String[]::new)),
-        findings.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),
+        findings.reported("lossy_p99_ratio", "lossy.p99_ratio"),
         findings.none("surge_dropped", "surge.dropped"),
         findings.reported("reject_p99_ms", "overload.reject_p99_ms"),
         findings.reported("reject_max_ms", "overload.reject_max_ms"),

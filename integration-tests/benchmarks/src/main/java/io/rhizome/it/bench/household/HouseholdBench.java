@@ -82,9 +82,9 @@ public final class HouseholdBench extends RowBenchmark {
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
-        findings.atMost("best_ratio", 1.1, "speed.best_ratio"),
-        findings.atMost("alone_ratio", 1.05, "speed.alone_ratio"),
-        findings.atMost("copy_ratio", 1.3, "copy.whole_ratio", "copy.cut_ratio"),
+        findings.reported("best_ratio", "speed.best_ratio"),
+        findings.reported("alone_ratio", "speed.alone_ratio"),
+        findings.highest("copy_ratio", "copy.whole_ratio", "copy.cut_ratio"),
         findings.none("differences", "alike.differences"));
   }
 

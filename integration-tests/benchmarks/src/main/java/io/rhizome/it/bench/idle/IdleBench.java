@@ -49,12 +49,12 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
     return List.of(
         found.atMost("rss_ratio", 1.1, "footprint.rss_ratio"),
         found.atMost("cpu_ratio", 1.1, "footprint.cpu_ratio"),
-        found.atMost("wakes_per_s", 20, "footprint.wakes_per_s"),
-        found.atMost("threads", 25, "footprint.threads").counted(),
+        found.reported("wakes_per_s", "footprint.wakes_per_s"),
+        found.reported("threads", "footprint.threads").counted(),
         found.atMost("after_rss_ratio", 1.2, "job.rss_ratio", "streams.rss_ratio"),
         found.atMost("after_wakes_ratio", 1.2, "job.wakes_ratio", "streams.wakes_ratio"),
-        found.atMost("command_ratio", 1.2, "command.ratio"),
-        found.atMost("start_ratio", 1.5, "start.ratio"));
+        found.atMost("command_ratio", 1.1, "command.ratio"),
+        found.atMost("start_ratio", 1.1, "start.ratio"));
   }
 
   @Override

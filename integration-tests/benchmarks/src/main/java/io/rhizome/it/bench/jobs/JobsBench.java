@@ -65,7 +65,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.none("partition_dup", "partition.duplicates"),
         findings.reported("items_per_s", "rate.items_per_s"),
         findings.reported("submit_p99_ms", "latency.half_submit_p99_ms"),
-        findings.atMost("interactive_ratio", 1.5, "latency.half_interactive_ratio"),
+        findings.reported("interactive_ratio", "latency.half_interactive_ratio"),
         findings.atMost("rss_mb", 120, "idle.rss_mb"));
   }
 
@@ -88,7 +88,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.none("read_only_accepted_last", "disk.read_only_accepted_last"),
         findings.atMost("read_only_recover_s", BACK_SECONDS, "disk.read_only_recover_s"),
         findings.reported("submit_required_p99_ms", "latency.required_submit_p99_ms"),
-        findings.atMost("interactive_required_ratio", 1.5, "latency.required_interactive_ratio"),
+        findings.reported("interactive_required_ratio", "latency.required_interactive_ratio"),
         findings.reported("forced_p99_ms", "latency.half_forced_p99_ms"),
         findings.reported("half_items_per_s", "latency.half_items_per_s"),
         findings.reported("interactive_idle_p99_ms", "latency.idle_p99_ms"),

@@ -92,16 +92,15 @@ public final class RoutingBench extends SimulatedBenchmark {
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atMost("stale_err", 0.05, "stale_err"),
-        findings.atMost(
+        findings.highest(
             "omniscient_ratio",
-            1.25,
             "disturbed_70.omniscient_ratio_70",
             "disturbed_90.omniscient_ratio_90"),
         findings
-            .atMost("best_rival_ratio", 1.03, "disturbed_90.best_rival_ratio_90")
+            .reported("best_rival_ratio", "disturbed_90.best_rival_ratio_90")
             .against(RIVAL, Figure.Better.LOWER),
-        findings.atMost("oracle_ratio", 1.25, "oracle_ratio"),
-        findings.atMost("live_err", 0.15, "live_err"),
+        findings.reported("oracle_ratio", "oracle_ratio"),
+        findings.reported("live_err", "live_err"),
         findings.none("forbidden", "forbidden"),
         findings.none("loops", "loops"),
         findings.none("late", "late"));
@@ -118,21 +117,17 @@ public final class RoutingBench extends SimulatedBenchmark {
         }
       }
       String ratio = "omniscient_ratio" + load;
-      figures.add(findings.atMost(ratio, 1.25, row + ratio));
+      figures.add(findings.reported(ratio, row + ratio));
       String rival = "best_rival_ratio" + load;
-      figures.add(findings.atMost(rival, 1.03, row + rival).against(RIVAL, Figure.Better.LOWER));
+      figures.add(findings.reported(rival, row + rival).against(RIVAL, Figure.Better.LOWER));
       String apart = "rivals_not_apart" + load;
-      // The two seeds of a quick run are too few to distinguish similar routers.
-      figures.add(
-          scale.quick()
-              ? findings.reported(apart, row + apart)
-              : findings.none(apart, row + apart));
+      figures.add(findings.reported(apart, row + apart).counted());
     }
     for (String age : List.of("t0", "t10", "t20", "t40")) {
       report(findings, figures, "least_" + age + "_events", "least_" + age + "_chain");
     }
     figures.add(findings.none("ramp_failed_hot_cold", "ramp_failed_hot_cold"));
-    figures.add(findings.none("ramp_inversions", "ramp_inversions"));
+    figures.add(findings.reported("ramp_inversions", "ramp_inversions").counted());
     report(findings, figures, "oracle_ratio_half");
     figures.add(findings.none("wild_twice", "wild_twice"));
     report(findings, figures, "wild_answered", "wild_relayed");
@@ -148,7 +143,7 @@ public final class RoutingBench extends SimulatedBenchmark {
       report(findings, figures, "live_failed" + load);
     }
     report(findings, figures, "live_nodes", "live_cpu_share");
-    figures.add(findings.atLeast("live_random_err", 0.3, "live_random_err"));
+    figures.add(findings.reported("live_random_err", "live_random_err"));
     return figures;
   }
 

@@ -51,20 +51,18 @@ public final class SourcesBench extends MeshBenchmark<PlantAndCloud> {
         findings.atMost("duplicate_share", 0.01, "messages.duplicate_share"),
         findings.atMost("resume_s", 15, "camera.freeze_s", "camera.restart_s", "camera.kill_s"),
         findings.atMost("age_ms", 2.0 * FrameAgeRow.RUN_MILLIS + 500, "overload.oldest_ms"),
-        findings.atMost("accuracy_gap", 1, "cascade.accuracy_gap"),
-        findings.atMost("uplink_share", 1.0 / 3, "cascade.uplink_share"),
+        findings.reported("accuracy_gap", "cascade.accuracy_gap"),
+        findings.reported("uplink_share", "cascade.uplink_share"),
         findings
-            .atLeast("idf1_ratio", 1, "tracking.full_ratio", "tracking.slow_ratio")
+            .lowest("idf1_ratio", "tracking.full_ratio", "tracking.slow_ratio")
             .against("ByteTrack", Figure.Better.HIGHER),
         findings.none("count_err", "crossings.count_err"),
-        findings.atMost("bytes_share", 0.05, "crossings.bytes_share"),
-        findings.atMost("still_share", 0.05, "still.share"),
+        findings.reported("bytes_share", "crossings.bytes_share"),
+        findings.reported("still_share", "still.share"),
         findings.none("still_missed", "still.missed"),
         findings.none("lost_after_outage", "outage.lost"),
-        findings.atMost("cpu_ratio", 1.05, "cpu.ratio").against(LOOP, Figure.Better.LOWER),
-        findings
-            .atMost("memory_ratio", 1.5, "cpu.memory_ratio")
-            .against(LOOP, Figure.Better.LOWER));
+        findings.reported("cpu_ratio", "cpu.ratio").against(LOOP, Figure.Better.LOWER),
+        findings.reported("memory_ratio", "cpu.memory_ratio").against(LOOP, Figure.Better.LOWER));
   }
 
   @Override

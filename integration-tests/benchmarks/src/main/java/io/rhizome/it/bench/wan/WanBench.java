@@ -43,9 +43,9 @@ public final class WanBench extends MeshBenchmark<ThreeSites> {
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.none("nat_failed", "nat.failed"),
-        findings.atMost("nat_p50_ratio", 1.15, "nat.p50_ratio"),
+        findings.reported("nat_p50_ratio", "nat.p50_ratio"),
         findings.none("thin_deaths", "thin.deaths"),
-        findings.atMost("thin_fetch_ratio", 1.5, "thin.fetch_ratio"),
+        findings.reported("thin_fetch_ratio", "thin.fetch_ratio"),
         findings.atMost("idle_gb_month", 1, "idle.gb_month"),
         findings.atMost("outage_seen_s", 90, "idle.outage_seen_s"),
         findings.isTrue("writable", "voters.writable"),

@@ -27,12 +27,12 @@ final class IdleBenchTest {
         .containsExactly(
             "rss_ratio=0.400, at most 1.100",
             "cpu_ratio=0.100, at most 1.100",
-            "wakes_per_s=12.0, at most 20.0",
-            "threads=21, at most 25",
+            "wakes_per_s=12.0, reported",
+            "threads=21, reported",
             "after_rss_ratio=1.300, at most 1.200",
             "after_wakes_ratio=1.400, at most 1.200",
-            "command_ratio=0.300, at most 1.200",
-            "start_ratio=0.600, at most 1.500");
+            "command_ratio=0.300, at most 1.100",
+            "start_ratio=0.600, at most 1.100");
   }
 
   @Test

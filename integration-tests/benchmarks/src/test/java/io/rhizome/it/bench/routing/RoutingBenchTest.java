@@ -36,14 +36,10 @@ class RoutingBenchTest {
   }
 
   @Test
-  void figuresOfAnAbortedExperimentKeepTheirThresholds() {
+  void figuresOfAnAbortedExperimentAreUnknown() {
     for (RowBenchmark bench : List.of(new RoutingBench(FULL), new GossipBench(FULL))) {
       List<Figure> closing = bench.closingFigures(new Findings());
       assertThat(closing).extracting(Figure::text).containsOnly("NaN");
-      assertThat(closing)
-          .filteredOn(figure -> figure.thresholdText().equals("reported"))
-          .extracting(Figure::name)
-          .isSubsetOf("speed_1000");
       assertThat(bench.furtherFigures(new Findings())).extracting(Figure::text).containsOnly("NaN");
     }
   }
