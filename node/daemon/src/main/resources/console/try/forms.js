@@ -27,8 +27,8 @@ function FileForm({ inputs, onSend }) {
   return html`
     <label class="drop">
       <strong>Choose or drop ${audio ? "a recording" : "an image"}</strong>
-      <span class="muted">${audio ? "WAV, MP3, M4A and others" : "PNG, JPEG or WebP"}</span>
-      <input type="file" accept=${audio ? ".wav,.aif,.aiff,.au" : "image/png,image/jpeg"} onChange=${choose} />
+      <span class="muted">${audio ? "WAV, MP3, M4A and others" : "PNG, JPEG, WebP, GIF or BMP"}</span>
+      <input type="file" accept=${audio ? ".wav,.aif,.aiff,.au" : "image/png,image/jpeg,image/webp,image/gif,image/bmp"} onChange=${choose} />
     </label>
   `;
 }

@@ -15,7 +15,6 @@ import io.rhizome.node.request.ports.rest.AdminCalls;
 import io.rhizome.node.request.ports.rest.RestGuard;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ListPipelinesResponse;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -57,11 +56,11 @@ public record PipelineEndpoints(
           .withDescription("the pipeline has not run on an image yet")
           .asRuntimeException();
     }
-    String format =
-        MediaFormat.of(frame.getImage().asReadOnlyByteBuffer()).orElse(MediaFormat.JPEG).name();
+    MediaFormat format =
+        MediaFormat.of(frame.getImage().asReadOnlyByteBuffer()).orElse(MediaFormat.JPEG);
     return JsonNodeFactory.instance
         .objectNode()
-        .put("media_type", "image/" + format.toLowerCase(Locale.ROOT))
+        .put("media_type", format.imageType())
         .put("image", frame.getImage().toByteArray())
         .putRawValue("result", new RawValue(frame.getResult()));
   }

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import java.awt.Rectangle;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,7 @@ record EncodedImage(
   /** The maximum size of a reduced image, which is still larger than the inputs of models. */
   static final long MAX_REDUCED_BYTES = 16L << 20;
 
-  /** JPEG's own limit, and ours for PNG. */
+  /** JPEG's own limit, and ours for other formats. */
   private static final int MAX_SIDE = 65_535;
 
   /** The codings whose decoders differ. */
@@ -43,6 +44,9 @@ record EncodedImage(
     PROGRESSIVE_JPEG("JPEG"),
     LOSSY_WEBP("WebP"),
     LOSSLESS_WEBP("WebP"),
+    BMP("BMP"),
+    GIF("GIF"),
+    TIFF("TIFF"),
     /** A {@link YuvImage}, which needs no decoder. */
     RAW("raw frame");
 
@@ -55,13 +59,21 @@ record EncodedImage(
 
   /** Parses the header and validates the file's structure, without decoding or copying. */
   static EncodedImage parse(ByteBuffer file) throws ImageException {
-    if (!PngFile.is(file) && !JpegFile.is(file) && !WebpFile.is(file)) {
-      throw MediaFormat.of(file)
-          .filter(MediaFormat::isImage)
-          .map(format -> new ImageException(format.advice()))
-          .orElseGet(ImageException::noImage);
+    if (PngFile.is(file) || JpegFile.is(file) || WebpFile.is(file)) {
+      return walk(file, null);
     }
-    return walk(file, null);
+    MediaFormat format =
+        MediaFormat.of(file).filter(MediaFormat::isImage).orElseThrow(ImageException::noImage);
+    try {
+      return switch (format) {
+        case BMP -> new BmpFile(file).image();
+        case GIF -> new GifFile(file).image();
+        case TIFF, TIFF_BIG_ENDIAN -> new TiffFile(file).image();
+        default -> throw new ImageException(format.advice());
+      };
+    } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+      throw new ImageException(format.advice() + " that ends early", e);
+    }
   }
 
   /** Like {@link #parse}, but also takes the content of {@link YuvImage#asElement}. */
@@ -115,6 +127,9 @@ record EncodedImage(
 
   /** Copies the file without profiles, text and thumbnails, so that the decoder never sees them. */
   ByteBuffer stripped() throws ImageException {
+    if (coding == Coding.TIFF) {
+      return new TiffFile(file).stripped();
+    }
     ByteBuffer stripped = ByteBuffer.allocate(file.remaining());
     walk(file, stripped);
     return stripped.flip();
@@ -149,13 +164,15 @@ record EncodedImage(
   }
 
   /** Returns the heap that decoding takes, with the stripped copy of the file. */
-  long workingBytes(int step) {
+  long workingBytes(int step) throws ImageException {
     if (coding == Coding.RAW) {
       return 0;
     }
     long decoder = 0;
     if (coding == Coding.PROGRESSIVE_JPEG && step > 1) {
       decoder = ProgressiveJpeg.workingBytes(this);
+    } else if (coding == Coding.TIFF) {
+      decoder = new TiffFile(file).workingBytes();
     } else if (isWebp() && WebpPixels.isSmall(this)) {
       decoder = WebpPixels.workingBytes(this);
     }

@@ -4,16 +4,17 @@ package io.rhizome.node.executor.steps;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Image and audio formats, detected by their magic bytes. */
 public enum MediaFormat {
   PNG("PNG", Kind.IMAGE, 0, "\u0089PNG"),
   JPEG("JPEG", Kind.IMAGE, 0, "\u00ff\u00d8\u00ff"),
-  GIF("GIF", Kind.OTHER_IMAGE, 0, "GIF8"),
-  BMP("BMP", Kind.OTHER_IMAGE, 0, "BM"),
-  TIFF("TIFF", Kind.OTHER_IMAGE, 0, "II*\0"),
-  TIFF_BIG_ENDIAN("TIFF", Kind.OTHER_IMAGE, 0, "MM\0*"),
+  GIF("GIF", Kind.IMAGE, 0, "GIF8"),
+  BMP("BMP", Kind.IMAGE, 0, "BM"),
+  TIFF("TIFF", Kind.IMAGE, 0, "II*\0"),
+  TIFF_BIG_ENDIAN("TIFF", Kind.IMAGE, 0, "MM\0*"),
   ICO("ICO", Kind.OTHER_IMAGE, 0, "\0\0\1\0"),
   WEBP("WebP", Kind.IMAGE, 8, "WEBP"),
   AVIF("AVIF", Kind.OTHER_IMAGE, 4, "ftypavi"),
@@ -100,12 +101,18 @@ public enum MediaFormat {
   private boolean begins(ByteBuffer file) {
     ByteBuffer bytes = ByteBuffer.wrap(signature.getBytes(StandardCharsets.ISO_8859_1));
     return file.remaining() >= offset + bytes.remaining()
-        && file.slice(file.position() + offset, bytes.remaining()).equals(bytes);
+        && file.slice(file.position() + offset, bytes.remaining()).equals(bytes)
+        && (this != BMP || BmpFile.hasHeader(file));
   }
 
   /** Returns ffmpeg's name of a compressed recording's format; empty for other formats. */
   public Optional<String> demuxer() {
     return kind == Kind.COMPRESSED_RECORDING ? Optional.of(demuxer) : Optional.empty();
+  }
+
+  /** Returns the media type of an image that nodes decode. */
+  public String imageType() {
+    return "image/" + text.toLowerCase(Locale.ROOT);
   }
 
   /** True for images, false for recordings. */

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts PNG, JPEG or WebP images, or {@link YuvImage}s, to an FP32 input of rank 4. Thread-safe.
+ * Converts image files, or {@link YuvImage}s, to an FP32 input of rank 4. Thread-safe.
  *
  * <pre>
  * decode(gray|rgb)           first; samples are 0 to 255

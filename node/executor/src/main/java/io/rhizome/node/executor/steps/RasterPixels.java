@@ -85,6 +85,10 @@ final class RasterPixels implements Pixels {
       Decoded decoded;
       if (image.isWebp()) {
         decoded = new Decoded(WebpPixels.decode(image, region, step), null);
+      } else if (image.coding() == EncodedImage.Coding.BMP) {
+        decoded = new Decoded(new BmpFile(image.file()).decode(region, step), null);
+      } else if (image.coding() == EncodedImage.Coding.GIF) {
+        decoded = new GifFile(image.file()).decode(region, step);
       } else if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
         decoded = new Decoded(ProgressiveJpeg.decode(image), null);
       } else {

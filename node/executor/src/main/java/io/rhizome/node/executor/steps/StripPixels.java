@@ -36,7 +36,7 @@ final class StripPixels implements Pixels {
   }
 
   /** Returns the heap that the result of {@link #of} takes. */
-  static long workingBytes(EncodedImage image, long stripBytes) {
+  static long workingBytes(EncodedImage image, long stripBytes) throws ImageException {
     int absentRows = ImageSize.of(image).height() - stripRows(image, stripBytes);
     return image.workingBytes(step(image)) - absentRows * rowBytes(image);
   }

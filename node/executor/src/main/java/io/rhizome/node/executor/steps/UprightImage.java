@@ -32,7 +32,7 @@ public final class UprightImage {
     }
   }
 
-  /** Decodes a PNG, JPEG or WebP. Blocks. */
+  /** Decodes an image file. Blocks. */
   public static UprightImage decode(ByteBuffer file) throws ImageException {
     EncodedImage image = EncodedImage.parse(file);
     // Gray pixels take as much memory here as coloured ones.

@@ -114,7 +114,8 @@ class MalformedImagesTest {
     byte[] twoComponents = Images.file("rgb.jpg");
     twoComponents[indexOf(twoComponents, 0xff, 0xc0) + 9] = 2;
     refuses(twoComponents, "2 components", "convert it to RGB");
-    refuses("GIF89a".getBytes(StandardCharsets.US_ASCII), "a GIF image; send it as PNG or JPEG");
+    refuses(
+        "....ftypheic".getBytes(StandardCharsets.US_ASCII), "a HEIC image; send it as PNG or JPEG");
     refuses("RIFF....WAVEfmt ".getBytes(StandardCharsets.US_ASCII), "neither PNG nor JPEG");
     byte[] arithmetic = Images.file("gray.jpg");
     arithmetic[indexOf(arithmetic, 0xff, 0xc0) + 1] = (byte) 0xc9;
