@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  * and lower-priority starts are paced ({@link StartRateLimiter}). Otherwise runs would start and
  * end together, and a request arriving just after them would wait for a whole run.
  *
- * <p>A running request is never interrupted. For half a minute after a live request, which is one
- * of any other class, batch requests therefore leave a slot free unless there is only one.
- * Meanwhile the queued ones are not part of the node's load, so that routers send no live request
- * away because of them.
+ * <p>A running request keeps its slot. For half a minute after a live request, which is one of any
+ * other class, batch requests therefore leave a slot free unless there is only one. Meanwhile the
+ * queued ones are not part of the node's load, so that routers send no live request away because of
+ * them.
  *
  * <p><b>Engines.</b> Each model of an engine has its own queue, with {@link EngineSlots} slots.
  * Only that one slot is reserved there, and no starts are paced: an answer may take minutes.
@@ -95,6 +96,9 @@ public final class Admission<W> {
   /** True for the executor, which all models share; false for one model of an engine. */
   private final boolean ofExecutor;
 
+  /** Counts the running and queued requests of the other {@link AdmissionLanes}. */
+  private final IntSupplier inOtherLanes;
+
   private final Map<Priority, ClassQueue<W>> queues = new EnumMap<>(Priority.class);
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
   private final StartRates rates = new StartRates();
@@ -108,7 +112,7 @@ public final class Admission<W> {
 
   /** Creates an idle admission controller for the executor. */
   public Admission(AdmissionConfig config) {
-    this(config, new ConcurrencyLimit(config.initialLimit(), config.maxLimit()), true);
+    this(config, new ConcurrencyLimit(config.initialLimit(), config.maxLimit()), true, () -> 0);
   }
 
   /**
@@ -116,10 +120,11 @@ public final class Admission<W> {
    * slots}, and then calls {@link #onEnd} or {@link #onLimitChanged}.
    */
   public Admission(EngineSlots slots, int queueCapacity) {
-    this(new AdmissionConfig(1, EngineSlots.MAX, queueCapacity), slots, false);
+    this(new AdmissionConfig(1, EngineSlots.MAX, queueCapacity), slots, false, () -> 0);
   }
 
-  private Admission(AdmissionConfig config, SlotLimit limit, boolean ofExecutor) {
+  Admission(AdmissionConfig config, SlotLimit limit, boolean ofExecutor, IntSupplier inOtherLanes) {
+    this.inOtherLanes = inOtherLanes;
     this.config = config;
     this.limit = limit;
     this.ofExecutor = ofExecutor;
@@ -198,9 +203,10 @@ public final class Admission<W> {
             nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
       return "too many requests for this model are queued";
     }
-    if (waiting >= config.room(ticket.priority())
+    int queued = waiting + inOtherLanes.getAsInt();
+    if (queued >= config.room(ticket.priority())
         && !displaceQueued(nowNanos, ticket, other -> true, change)) {
-      return "the queue is full: " + waiting + " requests wait";
+      return "the queue is full: " + queued + " requests wait";
     }
     return null;
   }
@@ -237,7 +243,10 @@ public final class Admission<W> {
     }
     if (ranNanos >= 0) {
       runTimes.add(ranNanos / ticket.call.size());
-      limit.onEnd(nowNanos, ranNanos, nowNanos - ticket.handedNanos);
+      // A wait for another lane's part does not show that this lane has too many slots.
+      if (inOtherLanes.getAsInt() == 0) {
+        limit.onEnd(nowNanos, ranNanos, nowNanos - ticket.handedNanos);
+      }
     }
     fillSlots(nowNanos, change);
     return change;

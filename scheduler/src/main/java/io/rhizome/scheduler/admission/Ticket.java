@@ -21,6 +21,9 @@ public final class Ticket<W> {
   long handedNanos;
   long queuedNanos;
 
+  /** The index of its lane in {@link AdmissionLanes}. */
+  int lane;
+
   /** Learns what becomes of the request; null if it never waited, or has been reported as lost. */
   @Nullable QueueShedder shedder;
 

@@ -101,6 +101,11 @@ public interface Executor extends AutoCloseable {
     return Optional.empty();
   }
 
+  /** Estimates the number of parts in which a request runs, at least 1. Does not validate it. */
+  default long parts(Inference request) {
+    return 1;
+  }
+
   /**
    * Runs requests of one {@link Batch#kind} in one call of their model. Each is answered, fails and
    * is cancelled on its own, as by {@link #infer}.
@@ -139,13 +144,26 @@ public interface Executor extends AutoCloseable {
    * @param outputs the names of the requested outputs; empty for all
    * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
    * @param classes the number of top classes that replace an output, by its name
+   * @param requester decides the turn of the request's parts
    */
   record Inference(
       Digest model,
       List<Tensor> inputs,
       List<String> outputs,
       long deadlineNanos,
-      Map<String, Integer> classes) {
+      Map<String, Integer> classes,
+      Requester requester) {
+
+    /** A request that competes with no others. */
+    public Inference(
+        Digest model,
+        List<Tensor> inputs,
+        List<String> outputs,
+        long deadlineNanos,
+        Map<String, Integer> classes) {
+      this(model, inputs, outputs, deadlineNanos, classes, Requester.LOCAL);
+    }
+
     /** A request for the outputs as they are. */
     public Inference(Digest model, List<Tensor> inputs, List<String> outputs, long deadlineNanos) {
       this(model, inputs, outputs, deadlineNanos, Map.of());

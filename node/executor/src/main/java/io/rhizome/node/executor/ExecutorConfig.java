@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The limits of a {@link LocalExecutor}, and the libraries that it uses.
  *
- * @param workers threads that run models, at least 1; each runs one request at a time
+ * @param workers the requests, or parts of requests, that run at once; at least 1
  * @param queueCapacity requests that may wait for a worker, at least 0
  * @param onnxLibraries a directory with ONNX Runtime's libraries, such as those for CUDA; null for
  *     its own, which use the CPU

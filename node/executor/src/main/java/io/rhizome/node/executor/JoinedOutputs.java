@@ -2,18 +2,20 @@
 package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
-/** Collects the outputs of a request's parts, and joins them by rows. Not thread-safe. */
+/** Collects the outputs of a request's parts, and joins them by rows. Thread-safe. */
 public final class JoinedOutputs {
   /** An eighth of the heap, because an answer is copied when it is joined and when it is sent. */
   private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
-  private final List<List<Tensor>> parts = new ArrayList<>();
+  private final SortedMap<Integer, List<Tensor>> parts = new TreeMap<>();
   private final long allRows;
   private long rows;
   private long bytes;
+  private boolean joinable = true;
 
   /** Creates an empty collection for a request with that many rows. */
   public JoinedOutputs(long allRows) {
@@ -21,18 +23,33 @@ public final class JoinedOutputs {
   }
 
   /**
-   * Adds the outputs of the next part. Fails with {@code INVALID_ARGUMENT} as soon as the whole
-   * answer is known to be too large.
+   * Adds the outputs of a part. Fails with {@code INVALID_ARGUMENT} as soon as the whole answer is
+   * known to be too large.
+   *
+   * @param position orders the parts in the answer
+   * @param count the number of rows in the part's inputs
    */
-  public void add(List<Tensor> outputs) throws InferenceException {
-    rows += BatchRows.count(outputs);
+  public synchronized void add(int position, long count, List<Tensor> outputs)
+      throws InferenceException {
+    joinable &= accepts(outputs, count);
+    if (!joinable) {
+      return;
+    }
+    rows += count;
     bytes += outputs.stream().mapToLong(output -> output.data().remaining()).sum();
     boolean rowsOfOneSize = outputs.stream().allMatch(out -> out.datatype().elementBytes() > 0);
     long expected = rowsOfOneSize && rows > 0 ? bytes / rows * allRows : bytes;
     if (rows < allRows || !parts.isEmpty()) {
       requireFits(expected);
     }
-    parts.add(outputs);
+    parts.put(position, outputs);
+  }
+
+  /**
+   * Returns false if the first dimension is no batch. A detector may have a row for each object.
+   */
+  public synchronized boolean isJoinable() {
+    return joinable;
   }
 
   private void requireFits(long expected) throws InferenceException {
@@ -45,10 +62,10 @@ public final class JoinedOutputs {
   }
 
   /** Returns whether each output has {@code count} rows, shaped like those of earlier parts. */
-  public boolean accepts(List<Tensor> outputs, long count) {
+  private boolean accepts(List<Tensor> outputs, long count) {
     for (int i = 0; i < outputs.size(); i++) {
       List<Long> shape = outputs.get(i).shape();
-      List<Long> first = parts.isEmpty() ? shape : parts.get(0).get(i).shape();
+      List<Long> first = parts.isEmpty() ? shape : parts.values().iterator().next().get(i).shape();
       if (shape.get(0) != count
           || !shape.subList(1, shape.size()).equals(first.subList(1, first.size()))) {
         return false;
@@ -58,7 +75,13 @@ public final class JoinedOutputs {
   }
 
   /** Returns the outputs of all parts. At least one must have been added. */
-  public List<Tensor> join() {
-    return parts.size() == 1 ? parts.get(0) : BatchRows.join(parts);
+  public synchronized List<Tensor> join() throws InferenceException {
+    if (!joinable) {
+      throw new InferenceException(
+          Code.MODEL_FAILED,
+          "the model's outputs differ in shape between the rows of a request; send each row in a request of its own");
+    }
+    List<List<Tensor>> ordered = List.copyOf(parts.values());
+    return ordered.size() == 1 ? ordered.get(0) : BatchRows.join(ordered);
   }
 }

@@ -2,13 +2,17 @@
 package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a running request that nobody waits for its answer any more. Thread-safe. */
 public final class StopSignal {
   private final BooleanSupplier unwanted;
-  private @Nullable Runnable abort;
+
+  /** Parts of one request run side by side, so each thread has its own action. */
+  private final Map<Thread, Runnable> aborts = new HashMap<>();
 
   /** Creates a signal that is raised once {@code unwanted} is true. It must then stay true. */
   public StopSignal(BooleanSupplier unwanted) {
@@ -32,18 +36,22 @@ public final class StopSignal {
   }
 
   /**
-   * Sets the action that aborts the current native call, or null after the call. The action must
+   * Sets the action that aborts this thread's native call, or null after the call. The action must
    * not block. The previous action does not run after this method returns.
    */
   public synchronized void setAbort(@Nullable Runnable action) {
-    abort = action;
+    if (action == null) {
+      aborts.remove(Thread.currentThread());
+      return;
+    }
+    aborts.put(Thread.currentThread(), action);
     abortIfRaised();
   }
 
-  /** Aborts the current native call if the signal is raised. */
+  /** Aborts the current native calls if the signal is raised. */
   public synchronized void abortIfRaised() {
-    if (abort != null && isRaised()) {
-      abort.run();
+    if (!aborts.isEmpty() && isRaised()) {
+      aborts.values().forEach(Runnable::run);
     }
   }
 }

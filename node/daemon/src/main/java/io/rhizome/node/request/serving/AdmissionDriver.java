@@ -5,12 +5,13 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.scheduler.admission.AdmissionLanes;
 import io.rhizome.scheduler.admission.Ticket;
 import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Drives {@link Admission} for every request that runs on the local executor, from clients and
+ * Drives {@link AdmissionLanes} for every request that runs on the local executor, from clients and
  * peers alike. Thread-safe. Callbacks run outside the lock, on the thread that triggered them.
  */
 public final class AdmissionDriver {
@@ -31,7 +32,7 @@ public final class AdmissionDriver {
   }
 
   private final LongSupplier clock;
-  private final Admission<Run> admission;
+  private final AdmissionLanes<Run> admission;
   private final ModelRunTimes runTimes = new ModelRunTimes();
 
   /**
@@ -41,14 +42,17 @@ public final class AdmissionDriver {
    */
   public AdmissionDriver(AdmissionConfig config, LongSupplier clock) {
     this.clock = clock;
-    this.admission = new Admission<>(config);
+    this.admission = new AdmissionLanes<>(config);
   }
 
-  /** Submits a request. The ticket's {@link Run} receives the decision, immediately or later. */
-  void offer(Ticket<Run> ticket) {
+  /**
+   * Submits a request of about that many parts. The ticket's {@link Run} receives the decision,
+   * immediately or later.
+   */
+  void offer(Ticket<Run> ticket, long parts) {
     Admission.Change<Run> change;
     synchronized (admission) {
-      change = admission.offer(clock.getAsLong(), ticket);
+      change = admission.offer(clock.getAsLong(), ticket, parts);
     }
     notifyRuns(change);
   }

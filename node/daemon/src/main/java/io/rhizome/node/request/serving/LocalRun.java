@@ -9,6 +9,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Requester;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.protocol.MalformedException;
@@ -79,7 +80,9 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             decoded.inputs(),
             decoded.outputs(),
             inbound.deadlineNanos(),
-            decoded.classes());
+            decoded.classes(),
+            new Requester(
+                inbound.request().priority().level(), inbound.request().client().tenant()));
     this.path = path;
     this.timing = timing;
     this.end = end;
@@ -143,7 +146,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     }
     LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
     timing.queued();
-    node.admission().offer(run.ticket);
+    node.admission().offer(run.ticket, node.executor().parts(run.inference));
     return run;
   }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs ONNX models with ONNX Runtime's Java API, on the CPU or on a GPU that {@link OnnxRuntime}
- * reaches. On the CPU, each call uses only the calling thread.
+ * reaches. On the CPU, a call computes on the calling thread, and the runtime's shared pool helps.
  */
 public final class OnnxBackend implements Backend {
   /** The parameter for the cores that one request computes on. */
@@ -41,7 +41,7 @@ public final class OnnxBackend implements Backend {
 
   /** A backend for the CPU, with the libraries of that directory; null for the runtime's own. */
   public OnnxBackend(@Nullable Path libraries) {
-    this(new OnnxRuntime(libraries, null), List::of);
+    this(new OnnxRuntime(libraries, null, Integer.MAX_VALUE), List::of);
   }
 
   public OnnxBackend(OnnxRuntime runtime, Supplier<List<Gpu>> gpus) {
@@ -96,7 +96,14 @@ public final class OnnxBackend implements Backend {
     OrtEnvironment started = runtime.start();
     Path file = ModelFiles.find(manifest, directory, SUFFIX);
     try (SessionOptions options = new SessionOptions()) {
-      options.setIntraOpNumThreads(threads(manifest));
+      if (OnnxRuntime.hasSharedPool()
+          && !device.isGpu()
+          && !manifest.parameters().containsKey(THREADS)
+          && CallThreads.benefit(manifest)) {
+        options.disablePerSessionThreads();
+      } else {
+        options.setIntraOpNumThreads(threads(manifest));
+      }
       configure(options);
       if (device.isGpu()) {
         addProvider(options, device, provider);
@@ -160,7 +167,7 @@ public final class OnnxBackend implements Backend {
                 node != null && node.getInfo() instanceof SequenceInfo list && list.sequenceOfMaps);
   }
 
-  /** The cores that one request computes on: the parameter {@code threads}, or 1. */
+  /** The threads of a model outside the shared pool: the parameter {@code threads}, or 1. */
   private static int threads(Manifest manifest) throws InferenceException {
     String text = manifest.parameters().getOrDefault(THREADS, "1");
     if (!text.matches("[1-9]\\d{0,2}")) {

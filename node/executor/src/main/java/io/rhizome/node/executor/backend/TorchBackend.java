@@ -35,10 +35,11 @@ import org.jspecify.annotations.Nullable;
  * the class path into DJL's cache directory ({@code DJL_CACHE_DIR}). For NVIDIA GPUs, it takes the
  * libtorch of {@code rhizome gpu setup}, or that which {@code PYTORCH_LIBRARY_PATH} names.
  *
- * <p>On the CPU, each call uses only the calling thread. Existing system properties are not
- * overridden.
+ * <p>On the CPU, a call uses its share of the cores; see {@link TorchThreads}. Existing system
+ * properties are not overridden.
  */
 public final class TorchBackend implements Backend {
+  static final String THREADS_PROPERTY = "ai.djl.pytorch.num_threads";
   private static final String NAME = "PyTorch";
   private static final String SUFFIX = ".pt";
 
@@ -113,7 +114,7 @@ public final class TorchBackend implements Backend {
     synchronized (INITIALISATION) {
       setIfAbsent("ai.djl.offline", "true");
       setIfAbsent("OPT_OUT_TRACKING", "true");
-      setIfAbsent("ai.djl.pytorch.num_threads", "1");
+      setIfAbsent(THREADS_PROPERTY, "1");
       setIfAbsent("ai.djl.pytorch.num_interop_threads", "1");
       try {
         selectLibtorch();

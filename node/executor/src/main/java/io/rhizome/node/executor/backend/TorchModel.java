@@ -15,6 +15,7 @@ import ai.djl.pytorch.jni.JniUtils;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -37,6 +38,7 @@ final class TorchModel implements LoadedModel {
   private final Model model;
   private final PtSymbolBlock block;
   private final List<TensorSpec> outputs;
+  private final boolean usesFreeCores;
 
   /** The position of each declared input among the arguments, and of each output in the result. */
   private final int[] inputPositions;
@@ -50,6 +52,7 @@ final class TorchModel implements LoadedModel {
     this.model = model;
     this.block = (PtSymbolBlock) model.getBlock();
     this.outputs = manifest.outputs();
+    this.usesFreeCores = CallThreads.benefit(manifest) && !model.getNDManager().getDevice().isGpu();
     JniUtils.enableInferenceMode(block);
   }
 
@@ -63,6 +66,7 @@ final class TorchModel implements LoadedModel {
     IValue[] arguments = new IValue[inputs.size()];
     // A thread-local setting. Without it, the second call with each new shape recompiles.
     JniUtils.setGraphExecutorOptimize(false);
+    TorchThreads.set(usesFreeCores ? CallThreads.forWorkers(Workers.coresOfCaller()) : 1);
     try (NDManager manager = model.getNDManager().newSubManager()) {
       List<ByteBuffer> copies = ScratchMemory.copies(inputs);
       for (int i = 0; i < arguments.length; i++) {

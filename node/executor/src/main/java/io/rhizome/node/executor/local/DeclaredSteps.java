@@ -12,7 +12,6 @@ import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.tasks.Classifier;
 import io.rhizome.node.executor.tasks.ImageSteps;
-import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.ModelTask;
 import io.rhizome.node.executor.tasks.PaddingSample;
 import io.rhizome.node.executor.tasks.RowCost;
@@ -43,6 +42,9 @@ final class DeclaredSteps implements AutoCloseable {
 
   /** The maximum number of texts, images or recordings per request. Each has a memory overhead. */
   private static final int MAX_ELEMENTS = 16_384;
+
+  /** The bytes of text in a part of about 128 tokens. */
+  private static final int TEXT_BYTES_PER_PART = 512;
 
   private final Manifest manifest;
   private final @Nullable ModelTask task;
@@ -186,6 +188,23 @@ final class DeclaredSteps implements AutoCloseable {
         : OptionalLong.empty();
   }
 
+  /** Estimates a request's parts from its bytes of text, or else its rows. Does not validate it. */
+  long estimateParts(List<Tensor> given) {
+    long parts = 1;
+    if (task != null) {
+      for (Tensor input : given) {
+        long rows = input.shape().isEmpty() ? 1 : input.shape().get(0);
+        parts =
+            Math.max(
+                parts,
+                input.name().equals("text")
+                    ? input.data().remaining() / TEXT_BYTES_PER_PART
+                    : rows);
+      }
+    }
+    return parts;
+  }
+
   /** Returns minimal encoded inputs for the warm-up, or an empty list if the model accepts none. */
   List<Tensor> example() {
     return task == null ? List.of() : task.example();
@@ -200,10 +219,10 @@ final class DeclaredSteps implements AutoCloseable {
    *
    * @param wanted the names of the requested outputs; empty for all
    */
-  List<Tensor> run(List<Tensor> inputs, List<String> wanted, ModelCalls model)
+  List<Tensor> run(List<Tensor> inputs, List<String> wanted, RequestCalls model)
       throws InferenceException {
     if (task == null || !areEncoded(inputs)) {
-      return classify(model.run(inputs), wanted);
+      return classify(model.runTensors(inputs), wanted);
     }
     for (Tensor input : inputs) {
       long elements = Tensors.elements(input.shape());

@@ -16,6 +16,7 @@ import io.rhizome.node.executor.backend.LlamaSupervisor;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.backend.OnnxBackend;
 import io.rhizome.node.executor.backend.TorchBackend;
+import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.DeviceChoice.Candidate;
@@ -34,13 +35,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,8 +49,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs models in this process, on a limited pool of workers with a bounded queue. A separate thread
- * loads and unloads models. The backends are {@code pytorch}, {@code onnx}, {@code gguf} (in child
+ * Runs models in this process, on {@link Workers} with a bounded queue. A separate thread loads and
+ * unloads models. The backends are {@code pytorch}, {@code onnx}, {@code gguf} (in child
  * processes), {@code echo} and {@code timer}.
  *
  * <p>At most {@code workers + queueCapacity} requests are in flight; further ones fail immediately
@@ -66,14 +66,11 @@ public final class LocalExecutor implements Executor {
   /** Image decoding may use a quarter of the heap. */
   private static final int IMAGE_SHARE = 4;
 
-  /** The time after which an idle thread ends. Starting another takes well under a millisecond. */
-  private static final long IDLE_SECONDS = 20;
-
   private static final Cancellable ENDED = () -> {};
 
   private final ExecutorConfig config;
   private final List<Backend> backends;
-  private final ThreadPoolExecutor workers;
+  private final Workers workers;
   private final ThreadPoolExecutor loader;
   private final Map<Digest, Slot> slots = new ConcurrentHashMap<>();
   private final TaskOwner taskOwner = new TaskOwner();
@@ -84,6 +81,7 @@ public final class LocalExecutor implements Executor {
   private final DeviceMemory memory;
   private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
+  private final Set<Task> submitted = ConcurrentHashMap.newKeySet();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final CompletableFuture<String> gpuLoss = new CompletableFuture<>();
   private volatile boolean closed;
@@ -136,38 +134,29 @@ public final class LocalExecutor implements Executor {
     this.clocks = clocks;
     this.gpus = gpus;
     this.memory = new DeviceMemory(gpus);
+    this.workers = new Workers(config.workers(), clocks.elapsed(), starter);
     this.working =
         new WorkingMemory(
-            () -> memory.free(Device.CPU),
-            new FreeMemory()::totalBytes,
-            this::replaceWaitingWorkers);
+            () -> memory.free(Device.CPU), new FreeMemory()::totalBytes, workers::setBlocked);
     this.backends = List.copyOf(backends);
-    this.workers = threads(config.workers(), "rhizome-executor-", starter);
-    this.loader = threads(1, "rhizome-loader-", starter);
+    this.loader =
+        new OnDemandPool(
+            1,
+            Workers.IDLE_SECONDS,
+            new LinkedBlockingQueue<>(),
+            LocalExecutor::loaderThread,
+            starter);
     // After close: an unload frees on the calling thread, and a load finds the executor closed.
     this.loader.setRejectedExecutionHandler((task, pool) -> task.run());
   }
 
-  /** Adds a thread for each worker that waits for memory, so that other requests still run. */
-  private void replaceWaitingWorkers(int waiting) {
-    int size = config.workers() + waiting;
-    // The core size must never exceed the maximum.
-    workers.setMaximumPoolSize(Math.max(size, workers.getCorePoolSize()));
-    workers.setCorePoolSize(size);
-    workers.setMaximumPoolSize(size);
-  }
-
-  private static ThreadPoolExecutor threads(
-      int count, String name, java.util.concurrent.Executor starter) {
-    AtomicInteger number = new AtomicInteger();
-    ThreadFactory factory =
-        task -> {
-          Thread thread = new Thread(task, name + number.incrementAndGet());
-          thread.setDaemon(true);
-          return thread;
-        };
-    // The queue is bounded by the limit on inFlight.
-    return new OnDemandPool(count, IDLE_SECONDS, new LinkedBlockingQueue<>(), factory, starter);
+  /** Trials compute on this thread, and the runtimes' own threads inherit its priority. */
+  @SuppressWarnings("ThreadPriorityCheck") // Only latency depends on it.
+  private static Thread loaderThread(Runnable task) {
+    Thread thread = new Thread(task, "rhizome-loader-1");
+    thread.setDaemon(true);
+    thread.setPriority(Workers.THREAD_PRIORITY);
+    return thread;
   }
 
   /** The available backends by the names that manifests use. */
@@ -279,6 +268,11 @@ public final class LocalExecutor implements Executor {
         Code.LOCAL_FAULT, "unknown engine '" + name + "'; this node has " + backends());
   }
 
+  private @Nullable ResidentModel resident(Digest id) {
+    Slot slot = slots.get(id);
+    return slot == null ? null : slot.resident;
+  }
+
   private void discard(Digest id, Slot slot, InferenceException failure) {
     slots.remove(id, slot);
     slot.ready.completeExceptionally(failure);
@@ -318,15 +312,13 @@ public final class LocalExecutor implements Executor {
 
   @Override
   public Device device(Digest id) {
-    Slot slot = slots.get(id);
-    ResidentModel resident = slot == null ? null : slot.resident;
+    ResidentModel resident = resident(id);
     return resident == null ? Device.CPU : resident.device();
   }
 
   @Override
   public ModelServer server(Digest id) throws InferenceException {
-    Slot slot = slots.get(id);
-    ResidentModel resident = slot == null ? null : slot.resident;
+    ResidentModel resident = resident(id);
     return resident != null && resident.model() instanceof ModelServer server
         ? server
         : Executor.super.server(id);
@@ -370,7 +362,7 @@ public final class LocalExecutor implements Executor {
       task.run();
       return ENDED;
     }
-    execute(task, List.of(task));
+    task.setDequeue(submit(task, List.of(task)));
     return task;
   }
 
@@ -383,8 +375,7 @@ public final class LocalExecutor implements Executor {
 
   @Override
   public Optional<Batch> batch(Inference request) {
-    Slot slot = slots.get(request.model());
-    ResidentModel resident = slot == null ? null : slot.resident;
+    ResidentModel resident = resident(request.model());
     if (resident == null || resident.batching().mostRows() == 1 || request.inputs().isEmpty()) {
       return Optional.empty();
     }
@@ -412,6 +403,12 @@ public final class LocalExecutor implements Executor {
   }
 
   @Override
+  public long parts(Inference request) {
+    ResidentModel resident = resident(request.model());
+    return resident == null ? 1 : resident.steps().estimateParts(request.inputs());
+  }
+
+  @Override
   public List<Cancellable> inferTogether(List<Call> calls) {
     List<Cancellable> handles = new ArrayList<>();
     List<Task> tasks = new ArrayList<>();
@@ -425,24 +422,27 @@ public final class LocalExecutor implements Executor {
         handles.add(ENDED);
       }
     }
-    execute(new TaskGroup(tasks), tasks);
+    if (!tasks.isEmpty()) {
+      var unused = submit(new TaskGroup(tasks), tasks);
+    }
     return handles;
   }
 
-  private void execute(Runnable work, List<Task> tasks) {
-    try {
-      workers.execute(work);
-    } catch (RejectedExecutionException e) {
+  /** Returns an action that removes the work from the queue. */
+  private Runnable submit(Runnable work, List<Task> tasks) {
+    submitted.addAll(tasks);
+    if (closed) {
       tasks.forEach(task -> task.drop(Code.CLOSED, "the executor is closed"));
+      return () -> {};
     }
+    return workers.submit(tasks.get(0).requester(), work);
   }
 
   private Task admit(Inference request, Responses responses) throws InferenceException {
     if (closed) {
       throw closedFailure();
     }
-    Slot slot = slots.get(request.model());
-    ResidentModel resident = slot == null ? null : slot.resident;
+    ResidentModel resident = resident(request.model());
     if (resident == null || !resident.acquire()) {
       throw new InferenceException(
           Code.NOT_LOADED, "model " + request.model().shortName() + " is not loaded here");
@@ -485,16 +485,9 @@ public final class LocalExecutor implements Executor {
   public void close() {
     closed = true;
     gpus.close();
-    workers.shutdown();
-    List<Runnable> queued = new ArrayList<>();
-    workers.getQueue().drainTo(queued);
-    for (Runnable waiting : queued) {
-      List<Task> tasks =
-          waiting instanceof TaskGroup group ? group.tasks() : List.of((Task) waiting);
-      tasks.forEach(task -> task.drop(Code.CLOSED, "the executor closed before the request ran"));
-    }
+    submitted.forEach(task -> task.drop(Code.CLOSED, "the executor closed before the request ran"));
     try {
-      workers.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      workers.awaitIdle();
       for (Digest id : List.copyOf(slots.keySet())) {
         unload(id).toCompletableFuture().get();
       }
@@ -511,12 +504,8 @@ public final class LocalExecutor implements Executor {
   /** Releases the queue slots and model references of tasks. */
   private final class TaskOwner implements Task.Owner {
     @Override
-    public void dequeue(Task task) {
-      workers.remove(task);
-    }
-
-    @Override
     public void ended(Task task) {
+      submitted.remove(task);
       inFlight.decrementAndGet();
       task.resident().release();
     }

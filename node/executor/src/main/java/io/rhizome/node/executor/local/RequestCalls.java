@@ -6,20 +6,31 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.RowCost;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 
 /**
  * The model calls of one request. Runs a large batch in parts if its rows are independent, and
  * stops between them.
  */
 final class RequestCalls implements ModelCalls {
+
+  /**
+   * A core gains little from large calls, and other requests wait for them. A part on the CPU is
+   * therefore this many times smaller than memory allows: 128 tokens, or one photo.
+   */
+  private static final int CPU_PARTS_PER_CALL = 16;
+
   private final ResidentModel resident;
   private final WorkingMemory memory;
   private final StopSignal stop;
+  private final RunClock clock;
 
-  RequestCalls(ResidentModel resident, WorkingMemory memory, StopSignal stop) {
+  RequestCalls(ResidentModel resident, WorkingMemory memory, StopSignal stop, RunClock clock) {
+    this.clock = clock;
     this.resident = resident;
     this.memory = memory;
     this.stop = stop;
@@ -42,37 +53,87 @@ final class RequestCalls implements ModelCalls {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
-    return hasIndependentRows()
-        ? runInParts(inputs)
-        : callGuarded(inputs, resident.steps().rowCost(inputs));
-  }
-
-  /** Runs a model whose tensors take any batch size, as if its rows were independent. */
-  List<Tensor> runInParts(List<Tensor> inputs) throws InferenceException {
     RowCost cost = resident.steps().rowCost(inputs);
-    long rows = BatchRows.count(inputs);
-    if (rows <= cost.rowsPerCall()) {
-      return callGuarded(inputs, cost);
-    }
-    JoinedOutputs joined = new JoinedOutputs(rows);
-    for (List<Tensor> part : BatchRows.parts(inputs, cost.rowsPerCall())) {
-      List<Tensor> outputs = callGuarded(part, cost);
-      if (!joined.accepts(outputs, BatchRows.count(part))) {
-        // The first dimension is no batch. A detector, for example, has a row for each object.
-        return callGuarded(inputs, cost);
-      }
-      joined.add(outputs);
-    }
-    return joined.join();
-  }
-
-  /** A full GPU fails the call by itself, whereas the kernel would end the whole process. */
-  private List<Tensor> callGuarded(List<Tensor> inputs, RowCost cost) throws InferenceException {
-    if (cost.equals(RowCost.UNKNOWN)) {
-      return resident.call(inputs, stop);
+    // A full GPU fails the call by itself, whereas the kernel would end the whole process.
+    if (cost.workingBytes() == 0 || resident.device().isGpu()) {
+      return callTimed(inputs);
     }
     long bytes = (long) ((double) cost.workingBytes() * BatchRows.count(inputs));
-    return memory.run(
-        resident.device().isGpu() ? 0 : bytes, stop, () -> resident.call(inputs, stop));
+    return memory.run(bytes, stop, () -> callTimed(inputs));
+  }
+
+  private List<Tensor> callTimed(List<Tensor> inputs) throws InferenceException {
+    clock.addCalls(1);
+    try {
+      return resident.call(inputs, stop);
+    } finally {
+      clock.addCalls(-1);
+    }
+  }
+
+  @Override
+  public long rowsPerPart(long rowsPerCall) {
+    if (!hasIndependentRows()) {
+      return 1;
+    }
+    return resident.device().isGpu() ? rowsPerCall : Math.max(1, rowsPerCall / CPU_PARTS_PER_CALL);
+  }
+
+  @Override
+  public void runParts(int count, Part part) throws InferenceException {
+    // One part keeps a GPU busy, and more would only take its memory.
+    int width = resident.device().isGpu() ? 1 : count;
+    clock.addCores(-1);
+    try {
+      Workers.runParts(count, width, stop::isRaised, index -> runPart(part, index));
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof InferenceException failure) {
+        throw failure;
+      }
+      throw e;
+    } finally {
+      clock.addCores(1);
+    }
+  }
+
+  private void runPart(Part part, int index) {
+    clock.addCores(1);
+    try {
+      stop.check();
+      part.run(index);
+    } catch (InferenceException e) {
+      throw new CompletionException(e);
+    } finally {
+      clock.addCores(-1);
+    }
+  }
+
+  /** Runs a request with the model's own tensors, in parts if that is allowed. */
+  List<Tensor> runTensors(List<Tensor> inputs) throws InferenceException {
+    return maySplitRows()
+        ? runInParts(inputs, rowsPerPart(resident.steps().rowCost(inputs).rowsPerCall()))
+        : run(inputs);
+  }
+
+  /** Runs a trial in the largest calls that memory allows, as if the rows were independent. */
+  List<Tensor> runInParts(List<Tensor> inputs) throws InferenceException {
+    return runInParts(inputs, resident.steps().rowCost(inputs).rowsPerCall());
+  }
+
+  private List<Tensor> runInParts(List<Tensor> inputs, long partRows) throws InferenceException {
+    long rows = BatchRows.count(inputs);
+    if (rows <= partRows || inputs.size() > resident.manifest().inputs().size()) {
+      return run(inputs);
+    }
+    List<List<Tensor>> parts = BatchRows.parts(inputs, partRows);
+    JoinedOutputs joined = new JoinedOutputs(rows);
+    runParts(
+        parts.size(),
+        i -> {
+          if (joined.isJoinable()) {
+            joined.add(i, BatchRows.count(parts.get(i)), run(parts.get(i)));
+          }
+        });
+    return joined.isJoinable() ? joined.join() : run(inputs);
   }
 }

@@ -118,9 +118,14 @@ final class ResidentModel {
     return steps.run(inputs, wanted, calls(stop));
   }
 
-  /** Returns the model calls of one request. */
+  /** Returns the model calls of a trial, whose times nobody reads. */
   RequestCalls calls(StopSignal stop) {
-    return new RequestCalls(this, memory, stop);
+    return calls(stop, new RunClock(() -> 0));
+  }
+
+  /** Returns the model calls of one request. */
+  RequestCalls calls(StopSignal stop, RunClock clock) {
+    return new RequestCalls(this, memory, stop, clock);
   }
 
   /** Calls the model once with its own tensors, and validates its outputs. */

@@ -21,7 +21,8 @@ import java.util.Map;
 record Runtimes(List<Backend> backends, GpuMonitor gpus) {
   static Runtimes start(ExecutorConfig config, Map<String, String> environment) {
     LlamaProgram llama = new LlamaProgram(config.llamaServer(), config.gpuLibraries(), environment);
-    OnnxRuntime onnx = new OnnxRuntime(config.onnxLibraries(), config.gpuLibraries());
+    OnnxRuntime onnx =
+        new OnnxRuntime(config.onnxLibraries(), config.gpuLibraries(), config.workers());
     GpuMonitor gpus =
         GpuMonitor.start(
             new GpuMonitor.Sources(

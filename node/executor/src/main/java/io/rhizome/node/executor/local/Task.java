@@ -4,8 +4,10 @@ package io.rhizome.node.executor.local;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.Executor.Responses;
+import io.rhizome.node.executor.Executor.Times;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Requester;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -44,8 +46,6 @@ final class Task implements Runnable, Cancellable {
 
   /** The executor operations that a task uses. */
   interface Owner {
-    /** Removes the task from the queue if it is still queued. */
-    void dequeue(Task task);
 
     /** Releases the slot of a task that has ended. */
     void ended(Task task);
@@ -61,6 +61,8 @@ final class Task implements Runnable, Cancellable {
   private final List<Tensor> inputs;
   private final Responses responses;
   private volatile @Nullable StopSignal stop;
+  private volatile Runnable dequeue = () -> {};
+  private @Nullable RunClock clock;
 
   Task(
       Owner owner,
@@ -73,6 +75,15 @@ final class Task implements Runnable, Cancellable {
     this.request = request;
     this.inputs = inputs;
     this.responses = responses;
+  }
+
+  Requester requester() {
+    return request.requester();
+  }
+
+  /** Sets the action that removes the task from the workers' queue. */
+  void setDequeue(Runnable action) {
+    dequeue = action;
   }
 
   ResidentModel resident() {
@@ -130,8 +141,12 @@ final class Task implements Runnable, Cancellable {
    */
   List<Tensor> runModel(List<Tensor> rows, List<Task> tasks) throws InferenceException {
     StopSignal shared = new StopSignal(() -> areUnwanted(tasks));
-    tasks.forEach(task -> task.stop = shared);
-    return resident.run(rows, request.outputs(), shared);
+    RunClock sharedClock = new RunClock(owner::nowNanos);
+    for (Task task : tasks) {
+      task.stop = shared;
+      task.clock = sharedClock;
+    }
+    return resident.steps().run(rows, request.outputs(), resident.calls(shared, sharedClock));
   }
 
   private static boolean areUnwanted(List<Task> tasks) {
@@ -181,7 +196,7 @@ final class Task implements Runnable, Cancellable {
     if (!state.compareAndSet(State.QUEUED, State.ENDED)) {
       return false;
     }
-    owner.dequeue(this);
+    dequeue.run();
     owner.ended(this);
     fail(responses, new InferenceException(code, message));
     return true;
@@ -205,6 +220,10 @@ final class Task implements Runnable, Cancellable {
         call(() -> responses.onTruncated(truncated));
       }
       List<Tensor> wanted = Tensors.select(TruncatedTexts.without(outputs), request.outputs());
+      if (clock != null) {
+        Times times = clock.read();
+        call(() -> responses.onTimed(times));
+      }
       call(() -> responses.onResponse(wanted));
       call(responses::onCompleted);
     }

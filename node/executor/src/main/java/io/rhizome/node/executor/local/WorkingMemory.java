@@ -5,8 +5,9 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.InferenceException.Detail;
 import io.rhizome.node.executor.StopSignal;
-import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 
@@ -22,11 +23,11 @@ final class WorkingMemory {
   /** How often a waiting call looks whether it is still wanted. */
   private static final long POLL_MILLIS = 50;
 
-  /** Each waiting call holds a thread and its inputs. */
+  /** The most requests that wait. Each holds threads and its inputs. */
   static final int MAX_WAITING = 8;
 
-  /** The thread whose turn it is, followed by those that wait. */
-  private final Queue<Thread> line = new ArrayDeque<>();
+  /** The thread whose turn it is, followed by those that wait, with their requests' signals. */
+  private final Map<Thread, StopSignal> line = new LinkedHashMap<>();
 
   private final LongSupplier freeBytes;
   private final LongSupplier totalBytes;
@@ -86,21 +87,21 @@ final class WorkingMemory {
   }
 
   private synchronized void leaveLine() {
-    if (line.remove(Thread.currentThread())) {
+    if (line.remove(Thread.currentThread()) != null) {
       onWaiting.accept(Math.max(0, line.size() - 1));
       notifyAll();
     }
   }
 
   private synchronized void awaitTurn(StopSignal stop) throws InferenceException {
-    if (line.size() > MAX_WAITING) {
+    if (!line.containsValue(stop) && Set.copyOf(line.values()).size() > MAX_WAITING) {
       throw new InferenceException(
           Code.OVERLOADED, MAX_WAITING + " long inputs already wait for memory; try again later");
     }
-    line.add(Thread.currentThread());
+    line.put(Thread.currentThread(), stop);
     onWaiting.accept(line.size() - 1);
     try {
-      while (!Thread.currentThread().equals(line.peek())) {
+      while (!Thread.currentThread().equals(line.keySet().iterator().next())) {
         stop.check();
         wait(POLL_MILLIS);
       }

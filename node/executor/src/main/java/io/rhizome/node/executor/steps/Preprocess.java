@@ -142,6 +142,11 @@ public final class Preprocess {
     return scaling.isFixed();
   }
 
+  /** Returns the bytes of the largest tensor that one image can become. */
+  public long maxTensorBytes() {
+    return elementBytes(scaling.maxSize());
+  }
+
   /** Returns the input shape for a batch of images. */
   private List<Long> shape(long images, ImageSize size) {
     long channels = factors.length;

@@ -3,6 +3,7 @@ package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.steps.DecodedImages;
 import io.rhizome.node.executor.steps.Ffmpeg;
@@ -95,10 +96,25 @@ public final class ImageSteps implements ModelTask {
     T of(List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
   }
 
-  /** Decodes the images, runs the model and converts its outputs. */
+  /** Decodes the images, runs the model and converts its outputs, in parts if that is allowed. */
   List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer<List<Tensor>> answer)
       throws InferenceException {
-    return run(ByteStrings.elements(inputs.get(0)), 0, model, answer);
+    List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
+    int rows = (int) model.rowsPerPart(RowCost.rowsWithin(BYTES_PER_CALL, steps.maxTensorBytes()));
+    // Decoding refuses a request with too many images.
+    if (files.size() <= rows || files.size() > Preprocess.MAX_IMAGES || !model.maySplitRows()) {
+      return run(files, 0, model, answer);
+    }
+    JoinedOutputs joined = new JoinedOutputs(files.size());
+    model.runParts(
+        (files.size() + rows - 1) / rows,
+        i -> {
+          List<ByteBuffer> part = files.subList(i * rows, Math.min(files.size(), (i + 1) * rows));
+          if (joined.isJoinable()) {
+            joined.add(i, part.size(), run(part, i * rows, model, answer));
+          }
+        });
+    return joined.isJoinable() ? joined.join() : run(files, 0, model, answer);
   }
 
   /** Does the same for a part of a request, which begins with the image of index {@code first}. */

@@ -5,17 +5,43 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import java.util.List;
 
-/** Runs a model on behalf of one request. */
+/** Runs a model on behalf of one request. Thread-safe. */
 @FunctionalInterface
 public interface ModelCalls {
   /**
-   * Runs the model, in parts if its rows are independent and more than {@link ModelTask#rowCost}
-   * allows. Blocks. Fails early if the request is cancelled or its deadline passes.
+   * Calls the model once. Blocks. Fails early if the request is cancelled or its deadline passes.
    *
    * @param inputs the model's inputs, in the manifest's order
    * @return the model's outputs, checked against the manifest and in its order
    */
   List<Tensor> run(List<Tensor> inputs) throws InferenceException;
+
+  /** One part of a request. */
+  @FunctionalInterface
+  interface Part {
+    void run(int index) throws InferenceException;
+  }
+
+  /**
+   * Runs the parts from 0 to {@code count - 1} side by side, and returns when all have ended. Other
+   * requests may run between them, so the caller must hold no memory that those wait for. Throws
+   * the failure of the earliest part that failed.
+   */
+  default void runParts(int count, Part part) throws InferenceException {
+    for (int i = 0; i < count; i++) {
+      part.run(i);
+    }
+  }
+
+  /** Returns the rows of one part, given the {@link RowCost#rowsPerCall} that memory allows. */
+  default long rowsPerPart(long rowsPerCall) {
+    return rowsPerCall;
+  }
+
+  /** Returns whether the images or tensors of a request may run in separate calls. */
+  default boolean maySplitRows() {
+    return hasIndependentRows();
+  }
 
   /** Returns whether rows get the same answers in one call as alone. */
   default boolean hasIndependentRows() {

@@ -31,6 +31,9 @@ final class QuestionAnswering implements ModelTask {
   /** The longest text. All its tokens are in memory while its windows run. */
   private static final int MAX_TEXT_TOKENS = 16_384;
 
+  /** Texts are tokenized until this many windows wait, which then run side by side. */
+  private static final int WINDOWS_IN_MEMORY = 64;
+
   private final TextTokenizer tokenizer;
   private final int starts;
   private final int ends;
@@ -81,15 +84,38 @@ final class QuestionAnswering implements ModelTask {
         tokenizer.beginning(ByteStrings.utf8Elements(inputs.get(0)).get(0), WINDOW_TOKENS);
     List<ByteBuffer> texts = ByteStrings.utf8Elements(inputs.get(1));
     List<Passage> best = new ArrayList<>(Collections.nCopies(texts.size(), Passage.NONE));
-    TextParts parts = new TextParts(tokenizer, model, (rows, out) -> keepBest(rows, out, best));
+    List<TextParts.Row> windows = new ArrayList<>();
     for (int i = 0; i < texts.size(); i++) {
       TextTokenizer.Portion text = tokenizer.beginning(texts.get(i), MAX_TEXT_TOKENS);
       for (Tokens window : windows(question, text, i)) {
-        parts.add(new TextParts.Row(i, text, window));
+        windows.add(new TextParts.Row(i, text, window));
+      }
+      if (windows.size() >= WINDOWS_IN_MEMORY || i == texts.size() - 1) {
+        search(windows, model, best);
+        windows.clear();
       }
     }
-    parts.flush();
     return answers(best);
+  }
+
+  /**
+   * Replaces the best passage of each text if a window has a better one. The earliest wins a tie.
+   */
+  private void search(List<TextParts.Row> windows, ModelCalls model, List<Passage> best)
+      throws InferenceException {
+    Passage[] found = new Passage[windows.size()];
+    TextParts.run(
+        tokenizer,
+        model,
+        windows.stream().mapToInt(window -> window.tokens().count()).toArray(),
+        i -> new TextParts.Row(i, windows.get(i).text(), windows.get(i).tokens()),
+        (rows, outputs) -> findPassages(rows, outputs, found));
+    for (int i = 0; i < found.length; i++) {
+      int text = windows.get(i).element();
+      if (found[i].score() > best.get(text).score()) {
+        best.set(text, found[i]);
+      }
+    }
   }
 
   private List<Tokens> windows(
@@ -120,22 +146,19 @@ final class QuestionAnswering implements ModelTask {
     return whole.windows(1, length, overlap);
   }
 
-  /** Replaces the best passage of each text if one of these windows has a better one. */
-  private void keepBest(List<TextParts.Row> windows, List<Tensor> outputs, List<Passage> best) {
+  /** Stores the best passage of each of these windows. */
+  private void findPassages(List<TextParts.Row> windows, List<Tensor> outputs, Passage[] found) {
     int length = Math.toIntExact(outputs.get(starts).shape().get(1));
     FloatBuffer startLogits = FloatTensors.elements(outputs.get(starts));
     FloatBuffer endLogits = FloatTensors.elements(outputs.get(ends));
     for (int row = 0; row < windows.size(); row++) {
       TextParts.Row window = windows.get(row);
-      Passage found =
+      found[window.element()] =
           best(
               window.text().text(),
               window.tokens(),
               FloatTensors.row(startLogits, row, length),
               FloatTensors.row(endLogits, row, length));
-      if (found.score() > best.get(window.element()).score()) {
-        best.set(window.element(), found);
-      }
     }
   }
 

@@ -128,12 +128,15 @@ final class SpeechRecognition implements ModelTask {
       }
     }
     // Each runs alone. The model has no mask, so it would hear padding as a part of the recording.
-    List<String> texts = new ArrayList<>();
-    for (float[] samples : recordings) {
-      Tensor sound = FloatTensors.ofRows(input.name(), List.of(samples));
-      texts.add(transcribe(model.run(List.of(sound)).get(output)));
-    }
-    return List.of(ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.size()), texts));
+    String[] texts = new String[recordings.size()];
+    model.runParts(
+        texts.length,
+        i -> {
+          Tensor sound = FloatTensors.ofRows(input.name(), List.of(recordings.get(i)));
+          texts[i] = transcribe(model.run(List.of(sound)).get(output));
+        });
+    return List.of(
+        ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.length), List.of(texts)));
   }
 
   @Override

@@ -4,12 +4,17 @@ package io.rhizome.node.executor.tasks;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /**
- * Runs a request's tokenized texts in order, a part at a time. Only one part's tokens and model
- * outputs are in memory. Rows of unequal length share a part, padded to the longest, only if that
- * changes no answer. Not thread-safe.
+ * Runs a request's texts in parts. Texts of similar length share a part, so little is padded. The
+ * longest go first, so that all cores finish at about the same time. Only the tokens and model
+ * outputs of running parts are in memory.
+ *
+ * <p>An instance runs one part. Rows of unequal length share a call, padded to the longest, only if
+ * that changes no answer.
  */
 final class TextParts {
   /**
@@ -20,7 +25,7 @@ final class TextParts {
    */
   record Row(int element, TextTokenizer.Portion text, Tokens tokens) {}
 
-  /** Receives the model's outputs for each part. */
+  /** Receives the model's outputs for each call, from several threads at once. */
   @FunctionalInterface
   interface Listener {
     void ran(List<Row> rows, List<Tensor> outputs) throws InferenceException;
@@ -32,14 +37,50 @@ final class TextParts {
   private final List<Row> rows = new ArrayList<>();
   private int longest;
 
-  TextParts(TextTokenizer tokenizer, ModelCalls model, Listener listener) {
+  private TextParts(TextTokenizer tokenizer, ModelCalls model, Listener listener) {
     this.tokenizer = tokenizer;
     this.model = model;
     this.listener = listener;
   }
 
-  /** Adds a row. First runs the earlier rows if it does not fit in their part. */
-  void add(Row row) throws InferenceException {
+  /**
+   * Runs all rows of a request. Blocks.
+   *
+   * @param tokens the estimated length of each row
+   * @param row tokenizes a row; called from several threads at once
+   */
+  static void run(
+      TextTokenizer tokenizer,
+      ModelCalls model,
+      int[] tokens,
+      IntFunction<Row> row,
+      Listener listener)
+      throws InferenceException {
+    List<Integer> order = new ArrayList<>(tokens.length);
+    for (int i = 0; i < tokens.length; i++) {
+      order.add(i);
+    }
+    order.sort(Comparator.comparingInt(i -> -tokens[i]));
+    List<List<Integer>> parts = new ArrayList<>();
+    for (int from = 0; from < order.size(); ) {
+      long rows = model.rowsPerPart(tokenizer.rowsPerCall(tokens[order.get(from)]));
+      int to = (int) Math.min(order.size(), from + rows);
+      parts.add(order.subList(from, to));
+      from = to;
+    }
+    model.runParts(
+        parts.size(),
+        index -> {
+          TextParts part = new TextParts(tokenizer, model, listener);
+          for (int element : parts.get(index)) {
+            part.add(row.apply(element));
+          }
+          part.flush();
+        });
+  }
+
+  /** Adds a row. First runs the earlier rows if it does not fit in their call. */
+  private void add(Row row) throws InferenceException {
     model.requireWanted();
     int tokens = row.tokens().count();
     boolean mayShare =
@@ -58,7 +99,7 @@ final class TextParts {
   }
 
   /** Runs the rows that have not run yet. There must be at least one. */
-  void flush() throws InferenceException {
+  private void flush() throws InferenceException {
     List<Tokens> batch = rows.stream().map(Row::tokens).toList();
     listener.ran(List.copyOf(rows), model.run(tokenizer.tensors(batch)));
     rows.clear();

@@ -5,6 +5,7 @@ import ai.djl.huggingface.tokenizers.Encoding;
 import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
 import ai.djl.huggingface.tokenizers.jni.CharSpan;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.JoinedOutputs;
@@ -17,12 +18,14 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -43,6 +46,12 @@ final class TextTokenizer implements AutoCloseable {
 
   /** The padded tokens of one model call. Four texts of 512 tokens take about 100 MiB in MiniLM. */
   private static final int TOKENS_PER_CALL = 2_048;
+
+  /** A rough mean over languages, which sizes parts before their texts are tokenized. */
+  private static final int BYTES_PER_TOKEN = 4;
+
+  /** The tokens that most tokenizers put around a text. */
+  private static final int SPECIAL_TOKENS = 2;
 
   /** The number of attention heads of a model that does not state it. */
   private static final int DEFAULT_HEADS = 12;
@@ -198,7 +207,13 @@ final class TextTokenizer implements AutoCloseable {
   List<Tensor> run(String prompt, Tensor texts, ModelCalls model, PartAnswer answer)
       throws InferenceException {
     return run(
-        texts, limit, row -> NO_QUERY, (query, text) -> encode(prompt + text), model, answer);
+        texts,
+        limit,
+        row -> 0,
+        row -> NO_QUERY,
+        (query, text) -> encode(prompt + text),
+        model,
+        answer);
   }
 
   /** As {@link #run}, for a classifier's texts, each with a second one if there are two inputs. */
@@ -212,6 +227,7 @@ final class TextTokenizer implements AutoCloseable {
     return run(
         inputs.get(1),
         compared,
+        row -> firsts.get(row).remaining(),
         row -> kept(firsts.get(row), compared),
         this::encode,
         model,
@@ -230,12 +246,20 @@ final class TextTokenizer implements AutoCloseable {
     String first = prompt + asked.text();
     boolean mayCutBoth = encode(first, "").count() > limit / 2;
     int readTokens = mayCutBoth ? compared : limit;
-    return run(texts, readTokens, row -> asked, (same, text) -> encode(first, text), model, answer);
+    return run(
+        texts,
+        readTokens,
+        row -> first.length(),
+        row -> asked,
+        (same, text) -> encode(first, text),
+        model,
+        answer);
   }
 
   private List<Tensor> run(
       Tensor texts,
       int readTokens,
+      IntUnaryOperator queryBytes,
       IntFunction<Portion> queries,
       BiFunction<String, String, Tokens> encoding,
       ModelCalls model,
@@ -243,19 +267,41 @@ final class TextTokenizer implements AutoCloseable {
       throws InferenceException {
     List<ByteBuffer> elements = ByteStrings.utf8Elements(texts);
     JoinedOutputs joined = new JoinedOutputs(elements.size());
-    TextParts parts =
-        new TextParts(
-            this, model, (rows, outputs) -> joined.add(List.of(answer.of(rows, outputs))));
+    int[] lengths = new int[elements.size()];
+    Arrays.setAll(
+        lengths, i -> estimateTokens(elements.get(i).remaining() + queryBytes.applyAsInt(i)));
     BitSet truncated = new BitSet();
-    for (int i = 0; i < elements.size(); i++) {
-      Portion text = kept(elements.get(i), readTokens);
-      Portion query = queries.apply(i);
-      Tokens tokens = encoding.apply(query.text(), text.text());
-      truncated.set(i, tokens.count() > limit || !text.whole() || !query.whole());
-      parts.add(new TextParts.Row(i, text, tokens.truncate(limit, truncatesLeft)));
-    }
-    parts.flush();
+    IntFunction<TextParts.Row> tokenize =
+        i -> {
+          Portion text = kept(elements.get(i), readTokens);
+          Portion query = queries.apply(i);
+          Tokens tokens = encoding.apply(query.text(), text.text());
+          synchronized (truncated) {
+            truncated.set(i, tokens.count() > limit || !text.whole() || !query.whole());
+          }
+          return new TextParts.Row(i, text, tokens.truncate(limit, truncatesLeft));
+        };
+    TextParts.run(
+        this,
+        model,
+        lengths,
+        tokenize,
+        (rows, outputs) -> {
+          List<List<Tensor>> answers = BatchRows.parts(List.of(answer.of(rows, outputs)), 1);
+          if (answers.size() < rows.size()) {
+            throw new InferenceException(
+                InferenceException.Code.MODEL_FAILED,
+                "the model gave %d rows for %d texts".formatted(answers.size(), rows.size()));
+          }
+          for (int i = 0; i < rows.size(); i++) {
+            joined.add(rows.get(i).element(), 1, answers.get(i));
+          }
+        });
     return TruncatedTexts.mark(joined.join().get(0), truncated, elements.size());
+  }
+
+  private int estimateTokens(int bytes) {
+    return Math.min(limit, bytes / BYTES_PER_TOKEN + SPECIAL_TOKENS);
   }
 
   /** Returns how many texts share a model call if the longest has that many tokens. */

@@ -101,17 +101,19 @@ final class YoloDetection implements ModelTask {
           "input '%s': %d images; at most %d per request are allowed"
               .formatted(ImageSteps.IMAGE, files.size(), Preprocess.MAX_IMAGES));
     }
-    List<String> answers = new ArrayList<>();
-    for (int i = 0; i < files.size(); i++) {
-      answers.add(
-          images.run(
-              List.of(files.get(i)),
-              i,
-              model,
-              (sizes, outputs) -> answer(sizes.get(0), outputs.get(0))));
-    }
+    String[] answers = new String[files.size()];
+    model.runParts(
+        answers.length,
+        i ->
+            answers[i] =
+                images.run(
+                    List.of(files.get(i)),
+                    i,
+                    model,
+                    (sizes, outputs) -> answer(sizes.get(0), outputs.get(0))));
     return List.of(
-        ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) files.size()), answers));
+        ByteStrings.ofTexts(
+            TaskOutputs.DETECTIONS, List.of((long) files.size()), List.of(answers)));
   }
 
   private String answer(ImageSize size, Tensor output) throws InferenceException {

@@ -141,6 +141,25 @@ class LargeRequestsTest {
   }
 
   @Test
+  void runsTextsOfSimilarLengthTogetherAndAnswersInTheirOrder() throws Exception {
+    executor.close();
+    executor = clocks.start(new ExecutorConfig(4, 10), new WatchedEngine());
+    copy("embedding");
+    write("sentence_bert_config.json", "{\"max_seq_length\":256}");
+    load(TOKENS, HIDDEN);
+    List<String> texts = List.of("cat", "dog ".repeat(100), "dog", "cat ".repeat(200));
+    List<List<Tensor>> alone = new ArrayList<>();
+    for (String text : texts) {
+      alone.add(ask(null, List.of(text)));
+    }
+    calls.clear();
+
+    assertThat(ask(null, texts)).isEqualTo(BatchRows.join(alone));
+    assertThat(calls)
+        .containsExactlyInAnyOrder(List.of(1L, 202L), List.of(1L, 102L), List.of(2L, 3L));
+  }
+
+  @Test
   void runsEachTextAloneIfTheModelMixesRows() throws Exception {
     copy("sentiment");
     Files.delete(folder.resolve("model.onnx"));
@@ -242,7 +261,9 @@ class LargeRequestsTest {
     List<Tensor> outputs = infer(executor, request(id("m"), inputs)).outputs();
 
     assertThat(outputs.get(0).shape()).containsExactly(9L, 512L, 4L);
-    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(4L, 4L, 1L);
+    assertThat(calls)
+        .extracting(shape -> shape.get(0))
+        .containsExactlyElementsOf(Collections.nCopies(9, 1L));
   }
 
   @Test
@@ -295,7 +316,9 @@ class LargeRequestsTest {
     mediaModel = inputs -> firstOfEachRow("logits:FP32[-1,2]", inputs);
 
     assertThat(classifyImages(13).shape()).containsExactly(13L, 2L);
-    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(6L, 6L, 1L);
+    assertThat(calls)
+        .extracting(shape -> shape.get(0))
+        .containsExactlyElementsOf(Collections.nCopies(13, 1L));
   }
 
   @Test
@@ -307,7 +330,7 @@ class LargeRequestsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 3", "1, 1"})
+  @CsvSource({"0, 13", "1, 1"})
   void splitsRandomRowsOnlyIfThatKeepsTheModelsOwnAnswer(float carried, int parts)
       throws Exception {
     mediaModel =
@@ -340,14 +363,16 @@ class LargeRequestsTest {
 
     assertThat(infer(executor, request(id("m"), samples)).outputs().get(0).shape())
         .containsExactly(5L, 1L, 2L);
-    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(2L, 2L, 1L);
+    assertThat(calls)
+        .extracting(shape -> shape.get(0))
+        .containsExactlyElementsOf(Collections.nCopies(5, 1L));
   }
 
   @Test
   void refusesAnAnswerThatCannotFitAfterItsFirstPart() {
     JoinedOutputs joined = new JoinedOutputs(Runtime.getRuntime().maxMemory() / 8);
 
-    assertThatThrownBy(() -> joined.add(List.of(zeros("y:FP32[-1,2]", 4))))
+    assertThatThrownBy(() -> joined.add(0, 4, List.of(zeros("y:FP32[-1,2]", 4))))
         .hasMessageContaining("send fewer at once");
   }
 

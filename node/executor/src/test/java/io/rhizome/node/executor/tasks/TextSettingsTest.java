@@ -253,8 +253,8 @@ class TextSettingsTest {
     embed(repository, "cat", "dog", "cat dog");
 
     assertThat(calls).hasSize(2);
-    assertThat(longs(calls.get(0).get(2))).containsExactly(0, 1, 2, 0, 1, 2);
-    assertThat(longs(calls.get(1).get(2))).containsExactly(0, 1, 2, 3);
+    assertThat(longs(calls.get(0).get(2))).containsExactly(0, 1, 2, 3);
+    assertThat(longs(calls.get(1).get(2))).containsExactly(0, 1, 2, 0, 1, 2);
   }
 
   @ParameterizedTest

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.store.Manifest;
+
+/** Limits the threads on which a runtime computes one call. */
+final class CallThreads {
+
+  /** All threads meet after each operator, so more of them mostly wait for each other. */
+  private static final int MAX_THREADS = 16;
+
+  /** The operators of a smaller model end sooner than another thread wakes. */
+  private static final long MIN_MODEL_BYTES = 256 << 10;
+
+  private CallThreads() {}
+
+  /** Returns the threads for a call that has that many workers. Respects a container's quota. */
+  static int forWorkers(int workers) {
+    return Math.min(MAX_THREADS, Math.min(workers, Runtime.getRuntime().availableProcessors()));
+  }
+
+  /** Returns whether a model is large enough to gain from several threads. */
+  static boolean benefit(Manifest model) {
+    return model.files().stream().mapToLong(Manifest.File::bytes).sum() >= MIN_MODEL_BYTES;
+  }
+}
