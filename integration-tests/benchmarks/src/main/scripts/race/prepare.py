@@ -14,7 +14,7 @@ from PIL import Image
 from skimage import data
 from torch.jit._trace import trace  # PyTorch 2.16 no longer exports it.
 
-SAMPLES = 64
+SAMPLES = 30
 
 
 def write_models(folder: Path) -> None:
@@ -37,7 +37,8 @@ def write_photo(file: Path, size: tuple[int, int]) -> None:
 def write_samples(folder: Path) -> None:
     """Writes crops of other photos than that of the race, to calibrate the model with 8 bits."""
     folder.mkdir(exist_ok=True)
-    photos = [data.chelsea(), data.astronaut(), data.stereo_motorcycle()[0], data.camera()]
+    # Each shows a class of ImageNet. For other photos, the best class is a matter of chance.
+    photos = [data.chelsea(), data.stereo_motorcycle()[0], data.camera()]
     margins = random.Random(0)
     for number in range(SAMPLES):
         photo = Image.fromarray(photos[number % len(photos)]).convert("RGB")
