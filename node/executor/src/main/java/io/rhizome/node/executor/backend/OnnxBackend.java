@@ -9,6 +9,7 @@ import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.OrtSession.SessionOptions;
 import ai.onnxruntime.SequenceInfo;
 import ai.onnxruntime.TensorInfo;
+import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ScratchFiles;
@@ -23,12 +24,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs ONNX models with ONNX Runtime's Java API, on the CPU or on a GPU that {@link OnnxRuntime}
- * reaches. On the CPU, a call computes on the calling thread, and the runtime's shared pool helps.
+ * reaches. On the CPU, a call computes on the calling thread, and on free cores; see {@link
+ * OnnxThreads}.
  */
 public final class OnnxBackend implements Backend {
   /** The parameter for the cores that one request computes on. */
@@ -36,15 +39,23 @@ public final class OnnxBackend implements Backend {
 
   private static final String SUFFIX = ".onnx";
 
+  /** A thread spins this long for the next operator. Waking it for each costs a query 15%. */
+  private static final String SPIN_MICROS = "200";
+
   private final OnnxRuntime runtime;
+  private final int threadsPerCall;
+  private final AtomicInteger unclaimedCores;
   private final Supplier<List<Gpu>> gpus;
 
   /** A backend for the CPU, with the libraries of that directory; null for the runtime's own. */
   public OnnxBackend(@Nullable Path libraries) {
-    this(new OnnxRuntime(libraries, null, Integer.MAX_VALUE), List::of);
+    this(new OnnxRuntime(libraries, null), List::of, ExecutorConfig.defaults().workers());
   }
 
-  public OnnxBackend(OnnxRuntime runtime, Supplier<List<Gpu>> gpus) {
+  public OnnxBackend(OnnxRuntime runtime, Supplier<List<Gpu>> gpus, int workers) {
+    this.threadsPerCall = CallThreads.forWorkers(workers);
+    this.unclaimedCores =
+        new AtomicInteger(Math.min(workers, Runtime.getRuntime().availableProcessors()));
     this.runtime = runtime;
     this.gpus = gpus;
   }
@@ -96,13 +107,13 @@ public final class OnnxBackend implements Backend {
     OrtEnvironment started = runtime.start();
     Path file = ModelFiles.find(manifest, directory, SUFFIX);
     try (SessionOptions options = new SessionOptions()) {
-      if (OnnxRuntime.hasSharedPool()
-          && !device.isGpu()
-          && !manifest.parameters().containsKey(THREADS)
-          && CallThreads.benefit(manifest)) {
-        options.disablePerSessionThreads();
+      OnnxNativeApi api = usesFreeCores(manifest, device) ? OnnxNativeApi.INSTANCE : null;
+      if (api != null) {
+        options.setIntraOpNumThreads(threadsPerCall);
+        options.addConfigEntry("session.intra_op.spin_duration_us", SPIN_MICROS);
       } else {
         options.setIntraOpNumThreads(threads(manifest));
+        options.addConfigEntry("session.intra_op.allow_spinning", "0");
       }
       configure(options);
       if (device.isGpu()) {
@@ -115,7 +126,9 @@ public final class OnnxBackend implements Backend {
         requireDeclared("input", manifest.inputs(), inputs);
         requireDeclared("output", manifest.outputs(), session.getOutputInfo());
         good = true;
-        return new OnnxModel(started, session, inputs, manifest, device, provider);
+        OnnxThreads pool =
+            api == null ? null : new OnnxThreads(api, session, threadsPerCall, unclaimedCores);
+        return new OnnxModel(started, session, pool, inputs, manifest, device, provider);
       } finally {
         if (!good) {
           session.close();
@@ -167,7 +180,14 @@ public final class OnnxBackend implements Backend {
                 node != null && node.getInfo() instanceof SequenceInfo list && list.sequenceOfMaps);
   }
 
-  /** The threads of a model outside the shared pool: the parameter {@code threads}, or 1. */
+  private boolean usesFreeCores(Manifest manifest, Device device) {
+    return threadsPerCall > 1
+        && !device.isGpu()
+        && !manifest.parameters().containsKey(THREADS)
+        && CallThreads.benefit(manifest);
+  }
+
+  /** The fixed number of threads of each call: the parameter {@code threads}, or 1. */
   private static int threads(Manifest manifest) throws InferenceException {
     String text = manifest.parameters().getOrDefault(THREADS, "1");
     if (!text.matches("[1-9]\\d{0,2}")) {
@@ -181,7 +201,6 @@ public final class OnnxBackend implements Backend {
     options.setInterOpNumThreads(1);
     // Errors reach the caller as exceptions, so do not log them too.
     options.setSessionLogLevel(OrtLoggingLevel.ORT_LOGGING_LEVEL_FATAL);
-    options.addConfigEntry("session.intra_op.allow_spinning", "0");
     // The arena would never release the memory of one large request.
     options.setCPUArenaAllocator(false);
   }

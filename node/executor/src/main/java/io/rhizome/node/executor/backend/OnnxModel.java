@@ -26,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,7 @@ final class OnnxModel implements LoadedModel {
 
   private final OrtEnvironment environment;
   private final OrtSession session;
+  private final @Nullable OnnxThreads threads;
   private final Device device;
   private final ExecutionProvider provider;
   private final ArenaShrinking shrinking = new ArenaShrinking();
@@ -49,11 +51,13 @@ final class OnnxModel implements LoadedModel {
   /**
    * Takes ownership of the session.
    *
+   * @param threads null if each call has a fixed number of threads
    * @param inputs the inputs that the file declares, by their names
    */
   OnnxModel(
       OrtEnvironment environment,
       OrtSession session,
+      @Nullable OnnxThreads threads,
       Map<String, NodeInfo> inputs,
       Manifest manifest,
       Device device,
@@ -62,6 +66,7 @@ final class OnnxModel implements LoadedModel {
     this.device = device;
     this.environment = environment;
     this.session = session;
+    this.threads = threads;
     this.inputs = inputs;
     for (TensorSpec output : manifest.outputs()) {
       outputs.add(output.name());
@@ -124,9 +129,15 @@ final class OnnxModel implements LoadedModel {
       }
       stop.setAbort(() -> abort(options));
       try {
+        if (threads != null) {
+          threads.beginCall(CallThreads.forCaller());
+        }
         return session.run(arguments, outputs, options);
       } finally {
         stop.setAbort(null);
+        if (threads != null) {
+          threads.endCall();
+        }
       }
     }
   }
@@ -181,6 +192,9 @@ final class OnnxModel implements LoadedModel {
 
   @Override
   public void close() {
+    if (threads != null) {
+      threads.close();
+    }
     try {
       if (provider == ExecutionProvider.WEBGPU) {
         synchronized (OnnxRuntime.WEBGPU_LOCK) {

@@ -46,10 +46,6 @@ public final class OnnxRuntime implements GpuSource {
   /** The provider's own variable, without which it lists no software adapter. */
   private static final String ALLOW_SOFTWARE = "ORT_WEBGPU_EP_ALLOW_SOFTWARE_ADAPTER";
 
-  /** A process has one environment, which its first user configures. */
-  private static boolean sharedPool;
-
-  private final int workers;
   private final @Nullable Path libraries;
   private final @Nullable Path gpuLibraries;
   private final @Nullable Path webGpuProvider;
@@ -62,10 +58,8 @@ public final class OnnxRuntime implements GpuSource {
    *
    * @param configured a directory with the runtime's libraries; null for those of {@code gpu
    *     setup}, or else the bundled ones
-   * @param workers limits the threads of one call
    */
-  public OnnxRuntime(@Nullable Path configured, @Nullable Path gpuLibraries, int workers) {
-    this.workers = workers;
+  public OnnxRuntime(@Nullable Path configured, @Nullable Path gpuLibraries) {
     this.libraries =
         configured != null ? configured : GpuLibrary.ONNX_CUDA.find(gpuLibraries).orElse(null);
     this.gpuLibraries = gpuLibraries;
@@ -93,37 +87,12 @@ public final class OnnxRuntime implements GpuSource {
       } else {
         OnnxLibraries.use(libraries.toAbsolutePath());
       }
-      environment = openEnvironment(CallThreads.forWorkers(workers));
+      environment = OrtEnvironment.getEnvironment(OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR);
       return environment;
-    } catch (IOException | OrtException | RuntimeException | LinkageError e) {
+    } catch (IOException | RuntimeException | LinkageError e) {
       throw new InferenceException(
           Code.LOCAL_FAULT, "ONNX Runtime does not start on this machine: " + e, e);
     }
-  }
-
-  /**
-   * Gives all models one pool of threads. A call offers pieces of each operator to the pool, and
-   * computes those that no thread takes. So a call that is alone gets all cores, and one in a crowd
-   * about one. The threads do not spin, because that would take cores from other calls.
-   */
-  private static synchronized OrtEnvironment openEnvironment(int threads) throws OrtException {
-    try (OrtEnvironment.ThreadingOptions pool = new OrtEnvironment.ThreadingOptions()) {
-      pool.setGlobalIntraOpNumThreads(threads);
-      pool.setGlobalInterOpNumThreads(1);
-      pool.setGlobalSpinControl(false);
-      OrtEnvironment opened =
-          OrtEnvironment.getEnvironment(
-              OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR, OrtEnvironment.DEFAULT_NAME, pool);
-      sharedPool = true;
-      return opened;
-    } catch (IllegalStateException alreadyOpen) {
-      return OrtEnvironment.getEnvironment();
-    }
-  }
-
-  /** Returns false if other code in this process, such as a plug-in, started the runtime first. */
-  static synchronized boolean hasSharedPool() {
-    return sharedPool;
   }
 
   /** Lists the GPUs of the WebGPU provider. */

@@ -15,7 +15,6 @@ import ai.djl.pytorch.jni.JniUtils;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -66,7 +65,7 @@ final class TorchModel implements LoadedModel {
     IValue[] arguments = new IValue[inputs.size()];
     // A thread-local setting. Without it, the second call with each new shape recompiles.
     JniUtils.setGraphExecutorOptimize(false);
-    TorchThreads.set(usesFreeCores ? CallThreads.forWorkers(Workers.coresOfCaller()) : 1);
+    TorchThreads.set(usesFreeCores ? CallThreads.forCaller() : 1);
     try (NDManager manager = model.getNDManager().newSubManager()) {
       List<ByteBuffer> copies = ScratchMemory.copies(inputs);
       for (int i = 0; i < arguments.length; i++) {

@@ -21,8 +21,7 @@ import java.util.Map;
 record Runtimes(List<Backend> backends, GpuMonitor gpus) {
   static Runtimes start(ExecutorConfig config, Map<String, String> environment) {
     LlamaProgram llama = new LlamaProgram(config.llamaServer(), config.gpuLibraries(), environment);
-    OnnxRuntime onnx =
-        new OnnxRuntime(config.onnxLibraries(), config.gpuLibraries(), config.workers());
+    OnnxRuntime onnx = new OnnxRuntime(config.onnxLibraries(), config.gpuLibraries());
     GpuMonitor gpus =
         GpuMonitor.start(
             new GpuMonitor.Sources(
@@ -34,7 +33,7 @@ record Runtimes(List<Backend> backends, GpuMonitor gpus) {
     return new Runtimes(
         List.of(
             new TorchBackend(config.gpuLibraries(), gpus::latest),
-            new OnnxBackend(onnx, gpus::latest),
+            new OnnxBackend(onnx, gpus::latest, config.workers()),
             new GgufBackend(llama, gpus::latest),
             new EchoBackend(),
             new TimerBackend()),

@@ -92,12 +92,8 @@ final class FloatTensors {
     int count = rows.stream().mapToInt(row -> row.length).sum();
     ByteBuffer data =
         ByteBuffer.allocate(Math.multiplyExact(count, Float.BYTES)).order(ByteOrder.LITTLE_ENDIAN);
-    for (float[] row : rows) {
-      for (float element : row) {
-        data.putFloat(element);
-      }
-    }
-    return new Tensor(name, Datatype.FP32, shape, data.flip());
+    rows.forEach(data.asFloatBuffer()::put);
+    return new Tensor(name, Datatype.FP32, shape, data);
   }
 
   /**

@@ -70,11 +70,13 @@ enum Pooling {
     int first = this == LAST ? to - 1 : from;
     int end = this == FIRST ? from + 1 : to;
     double weights = 0;
+    float[] vector = new float[size];
     for (int token = first; token < end; token++) {
       int weight = this == WEIGHTED_MEAN ? token + 1 : 1;
       weights += weight;
+      vectors.get(token * size, vector);
       for (int i = 0; i < size; i++) {
-        double next = vectors.get(token * size + i);
+        double next = vector[i];
         pooled[i] =
             this == MAX && token > first ? Math.max(pooled[i], next) : pooled[i] + weight * next;
       }

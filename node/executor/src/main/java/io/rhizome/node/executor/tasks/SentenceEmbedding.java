@@ -10,7 +10,6 @@ import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -186,9 +185,12 @@ final class SentenceEmbedding implements ModelTask {
     if (recipe.poolings().isEmpty()) {
       return Pooling.FIRST.pool(vectors, 0, 1, size);
     }
-    return recipe.poolings().stream()
-        .flatMapToDouble(way -> Arrays.stream(way.pool(vectors, skippedTokens, count, size)))
-        .toArray();
+    double[] joined = new double[size * recipe.poolings().size()];
+    for (int i = 0; i < recipe.poolings().size(); i++) {
+      double[] pooled = recipe.poolings().get(i).pool(vectors, skippedTokens, count, size);
+      System.arraycopy(pooled, 0, joined, i * size, size);
+    }
+    return joined;
   }
 
   /** Returns the L2 norm, at least 10^-12 as in PyTorch, so that a zero vector stays zero. */

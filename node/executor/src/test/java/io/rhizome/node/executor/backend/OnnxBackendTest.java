@@ -350,7 +350,7 @@ class OnnxBackendTest {
   @Test
   void refusesAGpuWithLibrariesForTheCpu() {
     Manifest manifest = manifest("onnx", "external.onnx", "x:FP32[-1,512]", "y:FP32[-1,512]");
-    OnnxBackend engine = new OnnxBackend(new OnnxRuntime(null, null, 1), () -> List.of(CARD));
+    OnnxBackend engine = new OnnxBackend(new OnnxRuntime(null, null), () -> List.of(CARD), 1);
     assertThatThrownBy(
             () -> {
               engine.start();
