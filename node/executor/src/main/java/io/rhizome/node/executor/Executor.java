@@ -183,8 +183,9 @@ public interface Executor extends AutoCloseable {
    * @param waitNanos the time in which none of its parts ran, because they gave way to other work
    * @param preparationNanos the time for decoding, tokenizing and converting outputs
    * @param modelNanos the time in the model's runtime
+   * @param workerNanos the sum of the times for which it occupied a worker
    */
-  record Times(long waitNanos, long preparationNanos, long modelNanos) {}
+  record Times(long waitNanos, long preparationNanos, long modelNanos, long workerNanos) {}
 
   /** Receives the responses and outcome of a request. */
   interface Responses {

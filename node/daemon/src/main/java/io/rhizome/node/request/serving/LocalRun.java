@@ -241,7 +241,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path);
     if (ofBatchClass) {
       // A job's bill rests on this time, which the requests of one model call share.
-      answer = InferenceCodec.withRunTime(answer, timing.ranNanos() / ticket.call().size());
+      answer = InferenceCodec.withRunTime(answer, timing.workerNanos() / ticket.call().size());
     }
     // ModelInfer is unary, so only the last response is kept.
     response = RESPONSES.stream(answer);

@@ -26,6 +26,7 @@ final class RunTimer {
   private long startedNanos;
   private long ranNanos;
   private long pausedNanos;
+  private long workerNanos = -1;
   private long preparationNanos;
   private boolean waiting;
   private boolean sharesCall;
@@ -60,6 +61,12 @@ final class RunTimer {
   void divide(Executor.Times times) {
     pausedNanos = times.waitNanos();
     preparationNanos = times.preparationNanos();
+    workerNanos = times.workerNanos();
+  }
+
+  /** Returns the time for which the request occupied workers, summed over its parts. */
+  long workerNanos() {
+    return workerNanos < 0 ? ranNanos() : workerNanos;
   }
 
   /** The model produced its outputs. */

@@ -27,7 +27,7 @@ class ServingTimesTest {
     mesh.passTime(Duration.ofMillis(1));
     mesh.runs.get(0).start();
     mesh.passTime(Duration.ofMillis(14));
-    mesh.runs.get(0).finish(new Executor.Times(2 * MILLI, 4 * MILLI, 8 * MILLI));
+    mesh.runs.get(0).finish(new Executor.Times(2 * MILLI, 4 * MILLI, 8 * MILLI, 12 * MILLI));
 
     assertThat(client.timing).isEqualTo(new RequestTiming(0, 3 * MILLI, 4 * MILLI, 8 * MILLI, 0));
     assertThat(mesh.serving.counters().model("digits", 1).queueNanos()).isEqualTo(3 * MILLI);

@@ -111,6 +111,7 @@ public final class OnnxBackend implements Backend {
       if (api != null) {
         options.setIntraOpNumThreads(threadsPerCall);
         options.addConfigEntry("session.intra_op.spin_duration_us", SPIN_MICROS);
+        options.addConfigEntry("session.force_spinning_stop", "1");
       } else {
         options.setIntraOpNumThreads(threads(manifest));
         options.addConfigEntry("session.intra_op.allow_spinning", "0");

@@ -23,7 +23,7 @@ public final class OtherPrograms {
   static final long SAMPLE_NANOS = 250_000_000L;
 
   /** A mean over a longer time says little about the present. */
-  static final long STALE_NANOS = 2_000_000_000L;
+  static final long STALE_NANOS = 1_000_000_000L;
 
   private static final long NANOS_PER_TICK = 10_000_000L;
 

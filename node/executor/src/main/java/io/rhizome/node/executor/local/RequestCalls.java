@@ -110,7 +110,7 @@ final class RequestCalls implements ModelCalls {
 
   /** Runs a request with the model's own tensors, in parts if that is allowed. */
   List<Tensor> runTensors(List<Tensor> inputs) throws InferenceException {
-    return maySplitRows()
+    return hasIndependentRows()
         ? runInParts(inputs, rowsPerPart(resident.steps().rowCost(inputs).rowsPerCall()))
         : run(inputs);
   }

@@ -13,6 +13,7 @@ final class RunClock {
   private long waitNanos;
   private long preparationNanos;
   private long modelNanos;
+  private long workerNanos;
 
   RunClock(LongSupplier clock) {
     this.clock = clock;
@@ -33,12 +34,13 @@ final class RunClock {
 
   synchronized Times read() {
     advance();
-    return new Times(waitNanos, preparationNanos, modelNanos);
+    return new Times(waitNanos, preparationNanos, modelNanos, workerNanos);
   }
 
   private void advance() {
     long passed = clock.getAsLong() - changedNanos;
     changedNanos += passed;
+    workerNanos += passed * cores;
     if (cores == 0) {
       waitNanos += passed;
     } else {

@@ -41,9 +41,15 @@ public final class ImageSteps implements ModelTask {
   private final Preprocess steps;
   private final ImageMemory memory;
 
-  private ImageSteps(TensorSpec encoded, TensorSpec input, Preprocess steps, ImageMemory memory) {
-    this.encoded = encoded;
-    this.input = input;
+  /**
+   * True for a task, which answers each image by itself. Declared steps may feed a clip's frames.
+   */
+  private final boolean unrelatedImages;
+
+  private ImageSteps(Manifest manifest, Preprocess steps, ImageMemory memory) {
+    this.encoded = manifest.clientInputs().get(0);
+    this.input = manifest.inputs().get(0);
+    this.unrelatedImages = manifest.task() != null && input.hasAnyBatch();
     this.steps = steps;
     this.memory = memory;
   }
@@ -73,7 +79,7 @@ public final class ImageSteps implements ModelTask {
   }
 
   static ImageSteps of(Manifest manifest, Preprocess steps, ImageMemory memory) {
-    return new ImageSteps(manifest.clientInputs().get(0), manifest.inputs().get(0), steps, memory);
+    return new ImageSteps(manifest, steps, memory);
   }
 
   /** The encoded input of a task; {@link IllegalArgumentException} if the model takes no images. */
@@ -101,8 +107,9 @@ public final class ImageSteps implements ModelTask {
       throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
     int rows = (int) model.rowsPerPart(RowCost.rowsWithin(BYTES_PER_CALL, steps.maxTensorBytes()));
+    boolean maySplit = unrelatedImages || model.hasIndependentRows();
     // Decoding refuses a request with too many images.
-    if (files.size() <= rows || files.size() > Preprocess.MAX_IMAGES || !model.maySplitRows()) {
+    if (files.size() <= rows || files.size() > Preprocess.MAX_IMAGES || !maySplit) {
       return run(files, 0, model, answer);
     }
     JoinedOutputs joined = new JoinedOutputs(files.size());

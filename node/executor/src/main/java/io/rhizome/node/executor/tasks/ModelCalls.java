@@ -38,11 +38,6 @@ public interface ModelCalls {
     return rowsPerCall;
   }
 
-  /** Returns whether the images or tensors of a request may run in separate calls. */
-  default boolean maySplitRows() {
-    return hasIndependentRows();
-  }
-
   /** Returns whether rows get the same answers in one call as alone. */
   default boolean hasIndependentRows() {
     return true;

@@ -19,6 +19,6 @@ class RunClockTest {
     clock.addCalls(3);
     now += 400;
 
-    assertThat(clock.read()).isEqualTo(new Times(20, 101, 300));
+    assertThat(clock.read()).isEqualTo(new Times(20, 101, 300, 1_601));
   }
 }
