@@ -46,11 +46,18 @@ final class FirstStepsIT {
   /** The commands of the two pages that this test cannot run, and why. It runs all others. */
   private static final Map<String, String> NOT_RUN =
       Map.of(
-          "deploy/install", "It starts Maven. HomeIT runs it on the built distribution.",
-          "deploy/demo", "It takes a minute and may start Maven. .ci/run runs it after the tests.",
-          "mvn -B -ntp verify", "It is the build that runs this test.",
+          "deploy/install",
+          "It starts Maven. HomeIT runs it on the built distribution.",
+          "deploy/demo",
+          "It takes a minute and may start Maven. .ci/run runs it after the tests.",
+          "rhizome model pull hf://sentence-transformers/all-MiniLM-L6-v2 --name minilm",
+          "It downloads gigabytes. deploy/bench serve pulls the same model.",
+          "curl -i http://127.0.0.1:8000/v1/embeddings -H 'Content-Type: application/json' -d '{\"model\": \"minilm\", \"input\": \"Where is the pump?\"}'",
+          "It needs that model.",
+          "mvn -B -ntp verify",
+          "It is the build that runs this test.",
           "mvn -B -ntp -Pproduct package",
-              "It downloads, and would replace the jars that the other tests are running.");
+          "It downloads, and would replace the jars that the other tests are running.");
 
   /** The commands that a reader repeats until the mesh has caught up, and the awaited output. */
   private static final Map<String, Pattern> REPEATED =

@@ -62,7 +62,9 @@ final class SettingsPage {
               "a directory with your own build of ONNX Runtime for CUDA; if unset, that of"
                   + " `rhizome gpu setup`, or else the bundled one"),
           Map.entry("executor.queue", "the maximum number of queued requests"),
-          Map.entry("executor.workers", "concurrently running requests; 0 for one for each core"),
+          Map.entry(
+              "executor.workers",
+              "concurrently running requests, or parts of them; 0 for one for each core"),
           Map.entry("frigate.bind", "the address of that port, which has no TLS"),
           Map.entry(
               "frigate.labels",
