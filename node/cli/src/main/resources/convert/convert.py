@@ -6,7 +6,9 @@
 The command line of Rhizome runs this script, and compares those answers with a node's. The script writes:
 
     OUT/model/model.onnx   and beside it the files that the model's task needs
+    OUT/fused/model.onnx   a faster graph of a network, which is used if it passes the check too
     OUT/cases/NNNN.json    inputs with the original's answers; the first is signed with the model
+    OUT/cases/sample-*     the same for the user's samples, which are never signed
     OUT/result.json        the outcome: "converted", "lacking" if this Python needs a package, or "failed"
 """
 
@@ -29,6 +31,7 @@ KINDS = {
     "transformers": ("transformer_models", "convert", TORCH | {"transformers": (5, 0)}),
     "timm": ("timm_models", "convert", TORCH | {"timm": (1, 0)}),
     "pt2": ("exported_programs", "convert", TORCH),
+    "int8": ("int8", "convert", {"numpy": (1, 24), "onnx": (1, 17)}),
     "pickle": ("estimators", "convert_pickle", TABLES),
     "xgboost": ("estimators", "convert_xgboost", TABLES),
     "lightgbm": ("estimators", "convert_lightgbm", TABLES),

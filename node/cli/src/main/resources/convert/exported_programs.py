@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Converts the .pt2 files of torch.export."""
 
+import functools
 import traceback
+from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import torch
 from job import Job, UnsupportedError
-from networks import Network, Tensors, to_arrays, write_onnx
+from networks import Network, Tensors, record_samples, to_arrays, write_onnx
 from torch.utils import _pytree as pytree
 
 # A variable dimension is checked with its size in the example, and with these if its range has them.
@@ -83,10 +86,21 @@ def draw_like(example: Any, shape: list[int]) -> Any:
     return noisy.abs() if example.min() >= 0 else noisy
 
 
+def load_on_cpu(file: Path) -> Any:
+    """A file names the device of each weight, example and operator, and torch.export.load has no map_location."""
+    cpu = torch.device("cpu")
+    with (
+        mock.patch("torch.export.pt2_archive._package.deserialize_device", lambda _: cpu, create=True),
+        mock.patch("torch._export.serde.serialize.deserialize_device", lambda _: cpu, create=True),
+        mock.patch("torch.load", functools.partial(torch.load, map_location=cpu)),
+    ):
+        return torch.export.load(file)
+
+
 def convert(job: Job) -> None:
     job.library = f"PyTorch {torch.__version__}"
     torch.manual_seed(1)
-    program = Program(torch.export.load(job.source))
+    program = Program(load_on_cpu(job.source))
     first = program.answer(program.example)
     if not all(torch.equal(first[name], again) for name, again in program.answer(program.example).items()):
         raise UnsupportedError("it gives different answers for the same input; call eval() before torch.export.export")
@@ -104,6 +118,7 @@ def convert(job: Job) -> None:
         return
     if rows:
         job.notes.append(f"the first dimension is fixed at {rows}; for other sizes, export with dynamic_shapes")
+    record_samples(job, list(program.example), program.answer)
     write_onnx(job, program.exported, list(program.example), list(first))
 
 

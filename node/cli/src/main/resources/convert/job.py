@@ -4,6 +4,7 @@
 import base64
 import json
 import struct
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -43,10 +44,11 @@ class Job:
         self.source = source
         self.trusts_code = trusts_code
         self.takes_any_version = takes_any_version
-        # The user's own inputs.
+        # The user's own inputs: the file of a table, or for a network the folder that `read_samples` reads.
         self.samples = samples
         self.folder = out / "model"
         self.onnx_file = self.folder / "model.onnx"
+        self.fused_file = out / "fused" / "model.onnx"
         # The original's library with its version, and what the user should know.
         self.library = ""
         self.notes: list[str] = []
@@ -60,15 +62,39 @@ class Job:
     def write_json(self, name: str, content: Any) -> None:
         (self.folder / name).write_text(json.dumps(content), encoding="utf-8")
 
-    def add_case(self, inputs: dict[str, Any], outputs: dict[str, Any], tolerance: float = TOLERANCE) -> None:
-        """Records the original's answer. The values are NumPy arrays, or lists of texts or of files' bytes."""
+    def read_samples(self, *names: str) -> Iterator[tuple[str, dict[str, Any]]]:
+        """Yields the name and the inputs of each sample that has these inputs, such as "text", "image" or "audio"."""
+        for file in sorted(self.samples.iterdir()) if self.samples else []:
+            inputs = {tensor["name"]: tensor for tensor in json.loads(file.read_bytes())["inputs"]}
+            if inputs.keys() >= set(names):
+                yield file.stem, {name: decode(inputs[name]) for name in names or inputs}
+
+    def add_case(
+        self, inputs: dict[str, Any], outputs: dict[str, Any], tolerance: float = TOLERANCE, sample: str = ""
+    ) -> None:
+        """Records the original's answer. The values are NumPy arrays, or lists of texts or of files' bytes.
+
+        `sample` names the user's sample, if the inputs are one.
+        """
         case = {
             "inputs": [encode(name, value) for name, value in inputs.items()],
             "outputs": [encode(name, value) for name, value in outputs.items()],
             "tolerance": tolerance,
         }
-        (self._cases / f"{self._count:04}.json").write_text(json.dumps(case), encoding="utf-8")
+        file = f"sample-{sample}.json" if sample else f"{self._count:04}.json"
+        (self._cases / file).write_text(json.dumps(case), encoding="utf-8")
         self._count += 1
+
+
+def decode(tensor: dict[str, Any]) -> Any:
+    """Returns a NumPy array, or the bytes of a sample's one text or file."""
+    import numpy
+
+    raw = base64.b64decode(tensor["raw"])
+    if tensor["datatype"] == "BYTES":
+        return raw[4:]
+    dtype = numpy.dtype(tensor["datatype"].lower().replace("fp", "float"))
+    return numpy.frombuffer(raw, dtype.newbyteorder("<")).astype(dtype).reshape(tensor["shape"])
 
 
 def encode(name: str, value: Any) -> dict[str, Any]:

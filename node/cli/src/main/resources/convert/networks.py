@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Exports PyTorch networks, and records their answers."""
 
+import shutil
+import traceback
 from collections.abc import Callable
 from typing import Any
 
+import fusion
 import torch
 from job import Job
+from onnx_files import MAX_EMBEDDED_BYTES
 
 # ONNX Runtime has this operator set for CPUs and for CUDA.
 OPSET = 18
-# Protobuf limits a file to 2 GiB, so larger weights go into a second file.
-MAX_EMBEDDED_BYTES = 1 << 30
 TOP_CLASSES = 5
 
 Tensors = dict[str, Any]
@@ -39,6 +41,7 @@ class Network(torch.nn.Module):
 
     def export(self, job: Job, example: Tensors, variable: list[int]) -> None:
         """Exports for any size of the `variable` dimensions. The example needs at least 2 in each of them."""
+        record_samples(job, self.inputs, self.answer)
         shapes = [{axis: torch.export.Dim.AUTO for axis in variable} for _ in self.inputs]
         arguments = ([example[name].clone() for name in self.inputs],)
         write_onnx(job, self, self.inputs, list(self.answer(example)), args=arguments, dynamic_shapes=(shapes,))
@@ -53,6 +56,22 @@ def write_onnx(job: Job, model: Any, inputs: list[str], outputs: list[str], **ar
         node.metadata_props.clear()
     weight_bytes = sum(weight.numel() * weight.element_size() for weight in model.parameters())
     program.save(job.onnx_file, external_data=weight_bytes > MAX_EMBEDDED_BYTES)
+    job.fused_file.parent.mkdir(exist_ok=True)
+    try:
+        fusion.fuse(job.onnx_file, job.fused_file)
+    except Exception as error:
+        # A full disk, for example, need not end a conversion that has its plain graph.
+        traceback.print_exc()
+        shutil.rmtree(job.fused_file.parent)
+        job.notes.append(f"the plain graph is kept, because fusing it failed: {error!r}")
+
+
+def record_samples(job: Job, inputs: list[str], answer: Callable[[Tensors], Tensors]) -> None:
+    """Records the answers for those of the user's samples that are the network's own tensors."""
+    for sample, arrays in job.read_samples(*inputs):
+        if not any(isinstance(array, bytes) for array in arrays.values()):
+            outputs = answer({name: torch.tensor(array) for name, array in arrays.items()})
+            job.add_case(arrays, to_arrays(outputs), sample=sample)
 
 
 def to_arrays(tensors: Tensors) -> Tensors:

@@ -25,9 +25,9 @@ def convert(job: Job) -> None:
         labels = read_labels(job, model)
         describe_task(job, settings, labels)
         transform = timm.data.create_transform(**settings)
-        for image in map(samples.draw_image, samples.IMAGE_SIZES):
+        for sample, file, image in samples.read_images(job):
             classes = to_classes(network.answer({"pixel_values": transform(image)[None]})[output], labels)
-            job.add_case({"image": [samples.encode_png(image)]}, classes, IMAGE_TOLERANCE)
+            job.add_case({"image": [file]}, classes, IMAGE_TOLERANCE, sample)
     torch.manual_seed(1)
     for rows in (1, 3):
         network.record(job, {"pixel_values": torch.randn(rows, *size)})

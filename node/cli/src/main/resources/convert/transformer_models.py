@@ -22,6 +22,8 @@ TOKEN_INPUTS = ["input_ids", "attention_mask", "token_type_ids"]
 NODE_MODULES = {"Transformer", "Pooling", "Normalize"}
 # The lowest score of an object that a node reports.
 MIN_OBJECT_SCORE = 0.3
+# The most tokens in which a node looks for an answer at once.
+WINDOW_TOKENS = 384
 PROCESSOR_FILES = ["preprocessor_config.json", "processor_config.json"]
 SENTENCE_FILES = [
     "modules.json",
@@ -131,8 +133,8 @@ def convert_embedder(job: Job, kind: str) -> None:
     copy_files(job, SENTENCE_FILES)
     if not list(job.folder.glob("sentence_*_config.json")):
         job.write_json("sentence_bert_config.json", {"max_seq_length": model.max_seq_length})
-    for texts in samples.TEXT_BATCHES:
-        job.add_case({"text": texts}, {"embedding": model.encode(texts, batch_size=1)})
+    for sample, texts in samples.read_texts(job):
+        job.add_case({"text": texts}, {"embedding": model.encode(texts, batch_size=1)}, sample=sample)
     inputs = token_inputs(encoder, model.tokenizer)
     if {type(module).__name__ for module in model} <= NODE_MODULES:
         network = Network(encoder, inputs, lambda net, tensors: {"last_hidden_state": net(**tensors)[0]})
@@ -152,25 +154,30 @@ def convert_text(job: Job, model: Any) -> None:
     # A decoder's classifier finds the last token of each row by this id.
     export_text(job, network, tokenizer, pads=getattr(model.config, "pad_token_id", None) is not None)
     reader = text_answers.Reader(network, tokenizer, labels_of(model))
-    for texts in samples.TEXT_BATCHES:
+    for sample, texts in samples.read_texts(job):
         if is_for(model, "SequenceClassification"):
-            record_sequences(job, reader, texts)
+            record_sequences(job, reader, sample, texts)
         elif is_for(model, "TokenClassification"):
-            job.add_case({"text": texts}, {"entities": [json.dumps(reader.find_entities(text)) for text in texts]})
-        elif is_for(model, "QuestionAnswering") and texts != samples.TEXT_BATCHES[-1]:
-            job.add_case({"question": [samples.QUESTION], "text": texts}, reader.answer(samples.QUESTION, texts))
+            entities = [json.dumps(reader.find_entities(text)) for text in texts]
+            job.add_case({"text": texts}, {"entities": entities}, sample=sample)
+        elif is_for(model, "QuestionAnswering"):
+            question, texts = samples.split_question(sample, texts)
+            # The library cuts a longer text, whereas a node reads it in windows.
+            if all(len(tokenizer(question, text)["input_ids"]) <= min(reader.limit, WINDOW_TOKENS) for text in texts):
+                job.add_case({"question": [question], "text": texts}, reader.answer(question, texts), sample=sample)
 
 
-def record_sequences(job: Job, reader: text_answers.Reader, texts: list[str]) -> None:
+def record_sequences(job: Job, reader: text_answers.Reader, sample: str, texts: list[str]) -> None:
     """A model with one label ranks texts, unless it was trained for regression or for independent labels."""
     config = reader.network.model.config
     saved_as_ranker = (job.source / "modules.json").exists() or hasattr(config, "sentence_transformers")
     saved_as_ranker |= hasattr(config, "sbert_ce_default_activation_function")
     if config.num_labels == 1 and (saved_as_ranker or config.problem_type in (None, "single_label_classification")):
-        scores = text_answers.load_ranker(job).predict([(samples.QUESTION, text) for text in texts], batch_size=1)
-        job.add_case({"query": [samples.QUESTION], "text": texts}, {"score": scores})
+        query, texts = samples.split_question(sample, texts)
+        scores = text_answers.load_ranker(job).predict([(query, text) for text in texts], batch_size=1)
+        job.add_case({"query": [query], "text": texts}, {"score": scores}, sample=sample)
     else:
-        job.add_case({"text": texts}, reader.classify(texts, config.problem_type))
+        job.add_case({"text": texts}, reader.classify(texts, config.problem_type), sample=sample)
 
 
 def convert_images(job: Job, model: Any) -> None:
@@ -183,9 +190,10 @@ def convert_images(job: Job, model: Any) -> None:
     images = [samples.draw_image(size) for size in samples.IMAGE_SIZES]
     prepared = [processor(images=image, return_tensors="pt") for image in images]
     if is_for(model, "ImageClassification"):
-        for image, pixels in zip(images, prepared, strict=True):
+        for sample, file, image in samples.read_images(job):
+            pixels = processor(images=image, return_tensors="pt")
             classes = to_classes(network.answer(pixels)["logits"], labels_of(model), model.config.problem_type)
-            job.add_case({"image": [samples.encode_png(image)]}, classes, IMAGE_TOLERANCE)
+            job.add_case({"image": [file]}, classes, IMAGE_TOLERANCE, sample)
     first = prepared[0]["pixel_values"]
     has_any_size = first.shape != prepared[1]["pixel_values"].shape
     # Small parts of the images save time, and the network must take their size too.
@@ -195,8 +203,9 @@ def convert_images(job: Job, model: Any) -> None:
     network.record(job, {"pixel_values": torch.cat([other, other.flip(-1), other.flip(-2)])})
     if is_for(model, "ObjectDetection"):
         # A detector takes seconds for one image on a CPU.
-        found = {"detections": [json.dumps(detect(model, processor, prepared[-1], images[-1]))]}
-        job.add_case({"image": [samples.encode_png(images[-1])]}, found, IMAGE_TOLERANCE)
+        for sample, file, image in samples.read_images(job, samples.IMAGE_SIZES[-1:]):
+            found = detect(model, processor, processor(images=image, return_tensors="pt"), image)
+            job.add_case({"image": [file]}, {"detections": [json.dumps(found)]}, IMAGE_TOLERANCE, sample)
     network.export(job, {"pixel_values": torch.cat([one, one])}, [0, 2, 3] if has_any_size else [0])
 
 
@@ -235,10 +244,11 @@ def convert_sound(job: Job, model: Any) -> None:
     network.record(job, {"input_values": torch.cat([long, long.flip(-1)])})
     if is_for(model, "CTC"):
         tokenizer = transformers.AutoTokenizer.from_pretrained(job.source, trust_remote_code=job.trusts_code)
-        for sound, values in zip(sounds, (short, long), strict=True):
+        for sample, file, sound in samples.read_sounds(job, rate):
+            values = extractor(sound / 32768, sampling_rate=rate, return_tensors="pt")["input_values"].float()
             best = network.answer({"input_values": values})["logits"][0].topk(2)
             # If two letters tie, rounding decides the transcript.
             if (best.values[:, 0] - best.values[:, 1]).min() > 0.01:
                 text = tokenizer.decode(best.indices[:, 0].tolist())
-                job.add_case({"audio": [samples.encode_wav(sound, rate)]}, {"text": [text]})
+                job.add_case({"audio": [file]}, {"text": [text]}, sample=sample)
     network.export(job, {"input_values": torch.cat([short, short])}, [0, 1])

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * place.
  */
 final class CachedPythons {
-  /** Both sets of packages, and two more releases of scikit-learn. */
+  /** All three sets of packages, and one more release of scikit-learn. */
   private static final int MAX_KEPT = 4;
 
   private static final String UV = "uv==0.13.15";

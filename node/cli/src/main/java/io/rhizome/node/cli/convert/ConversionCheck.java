@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Compares a converted model with its original, through a node's own processing. Blocks. */
@@ -25,7 +26,8 @@ public final class ConversionCheck {
    * The result of a check that has passed.
    *
    * @param requests the number of compared requests
-   * @param example the file of the first one that is small enough to be signed
+   * @param example the file of the first one that is small enough to be signed, and is not the
+   *     user's
    */
   public record Passed(int requests, Optional<Path> example) {}
 
@@ -54,9 +56,11 @@ public final class ConversionCheck {
         if (difference.isPresent()) {
           throw failure(
               "the converted model does not answer as %s does. For %s, its %s"
-                  .formatted(conversion.library(), describe(example), difference.get()));
+                  .formatted(conversion.library(), describe(file, example), difference.get()));
         }
-        if (signed == null && Files.size(file) <= Example.MAX_SIGNED_BYTES) {
+        if (signed == null
+            && Conversion.sampleOf(file).isEmpty()
+            && Files.size(file) <= Example.MAX_SIGNED_BYTES) {
           signed = file;
         }
       }
@@ -69,6 +73,42 @@ public final class ConversionCheck {
               .formatted(manifest.inputs()));
     }
     return new Passed(requests, Optional.ofNullable(signed));
+  }
+
+  /**
+   * Checks the fused graph, and else the plain one. Returns the model that passed, with its
+   * example.
+   *
+   * @param report receives lines for the user
+   */
+  public static Draft chooseGraph(
+      Conversion conversion, Draft plain, Path work, Consumer<String> report)
+      throws IOException, InterruptedException {
+    Optional<Path> fused = conversion.fused();
+    if (fused.isPresent()) {
+      try {
+        return checkAndSign(conversion, plain.withNetwork(fused.get()), work, report);
+      } catch (ConfigException e) {
+        report.accept("note: the fused graph fails the check, so the plain one is tried");
+      }
+    }
+    return checkAndSign(conversion, plain, work, report);
+  }
+
+  private static Draft checkAndSign(
+      Conversion conversion, Draft model, Path work, Consumer<String> report)
+      throws IOException, InterruptedException {
+    Passed check =
+        run(conversion, model.manifest(), model.files(), Files.createTempDirectory(work, ""));
+    report.accept(
+        "checked: %d trial requests get the answers of %s"
+            .formatted(check.requests(), conversion.library()));
+    if (check.example().isEmpty()) {
+      report.accept(
+          "note: no trial request is small enough to be signed, so nodes only test that the model runs");
+      return model;
+    }
+    return model.withExample(check.example().get());
   }
 
   /** The load must not fail for zeros, nor for a difference, which gets a better message here. */
@@ -97,9 +137,11 @@ public final class ConversionCheck {
                                             && spec.datatype() == input.datatype())));
   }
 
-  private static String describe(Example example) {
+  private static String describe(Path file, Example example) {
     Tensor first = example.inputs().get(0);
-    return "a trial input '%s' of the shape %s".formatted(first.name(), first.shape());
+    return Conversion.sampleOf(file)
+        .map(name -> "sample " + name)
+        .orElse("a trial input '%s' of the shape %s".formatted(first.name(), first.shape()));
   }
 
   private static ConfigException failure(String cause) {

@@ -31,9 +31,14 @@ public final class Converter {
           "convert.py",
           "estimators.py",
           "exported_programs.py",
+          "fusion.py",
           "graphs.py",
+          "int8.py",
+          "int8_convolutions.py",
+          "int8_products.py",
           "job.py",
           "networks.py",
+          "onnx_files.py",
           "samples.py",
           "steps.py",
           "text_answers.py",
@@ -110,12 +115,44 @@ public final class Converter {
    * @throws ConfigException with the cause, if the model cannot be converted
    */
   public Conversion convert(Original original, Path work) throws IOException, InterruptedException {
+    List<Samples.Sample> own =
+        samples == null || original.isOfTables() ? List.of() : Samples.in(samples);
+    for (Samples.Sample sample : own) {
+      Samples.write(sample, sample.read(), networkSamples(work));
+    }
+    report.accept("converting " + original.path().getFileName() + " to ONNX");
+    Conversion conversion = runScripts(original, work);
+    long answered =
+        conversion.cases().stream().filter(file -> Conversion.sampleOf(file).isPresent()).count();
+    if (answered < own.size()) {
+      report.accept(
+          "note: the check leaves out %d of the %d samples, because the original does not take them as they are"
+              .formatted(own.size() - answered, own.size()));
+    }
+    return conversion;
+  }
+
+  /** Implements {@link Quantization.Quantizer}. */
+  public Path quantize(Path network, Path inputs, Path work)
+      throws IOException, InterruptedException {
+    Files.move(inputs, networkSamples(work));
+    report.accept("converting the network to 8 bits");
+    return runScripts(new Original(network, Original.Kind.INT8, ""), work)
+        .folder()
+        .resolve(Draft.NETWORK);
+  }
+
+  private static Path networkSamples(Path work) {
+    return work.resolve("network-samples");
+  }
+
+  private Conversion runScripts(Original original, Path work)
+      throws IOException, InterruptedException {
     Files.createDirectories(cache);
     Files.writeString(log, "");
     for (String script : SCRIPTS) {
       Files.writeString(work.resolve(script), PythonPackages.resource(script));
     }
-    report.accept("converting " + original.path().getFileName() + " to ONNX");
     Outcome outcome =
         chosenPython.isEmpty() ? runInAnyPython(original, work) : runInChosenPython(original, work);
     if (outcome.is("lacking")) {
@@ -196,7 +233,9 @@ public final class Converter {
     command.add(original.path().toAbsolutePath().toString());
     command.add(output(work).toString());
     Map<String, String> variables =
-        new HashMap<>(Map.of("HF_HUB_DISABLE_TELEMETRY", "1", "PYTHONUTF8", "1"));
+        new HashMap<>(
+            Map.of(
+                "HF_HUB_DISABLE_TELEMETRY", "1", "ORT_DISABLE_TELEMETRY", "1", "PYTHONUTF8", "1"));
     if (original.code().isEmpty()) {
       variables.put("HF_HUB_OFFLINE", "1");
     }
@@ -207,7 +246,8 @@ public final class Converter {
       command.add("--any-version");
     }
     if (samples != null) {
-      command.add("--samples=" + samples.toAbsolutePath());
+      command.add(
+          "--samples=" + (original.isOfTables() ? samples.toAbsolutePath() : networkSamples(work)));
     }
     int status = programs.run(command, variables);
     Path result = output(work).resolve("result.json");
@@ -225,6 +265,10 @@ public final class Converter {
   }
 
   private ConfigException failure(Original original, String cause) {
+    if (original.kind() == Original.Kind.INT8) {
+      return Quantization.failure(
+          "the model cannot be converted: %s. Python's output is in %s".formatted(cause, log));
+    }
     return new ConfigException(
         List.of(
             original.path().getFileName() + " cannot be converted: " + cause,

@@ -41,7 +41,7 @@ public final class LocalTrial implements AutoCloseable {
       throws IOException, InferenceException, InterruptedException {
     for (Map.Entry<String, Path> file : files.entrySet()) {
       try {
-        Files.createLink(folder.resolve(file.getKey()), file.getValue());
+        Files.createLink(folder.resolve(file.getKey()), file.getValue().toRealPath());
       } catch (IOException onAnotherDisk) {
         Files.copy(file.getValue(), folder.resolve(file.getKey()));
       }

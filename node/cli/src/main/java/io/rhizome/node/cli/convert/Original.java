@@ -50,6 +50,7 @@ public record Original(Path path, Kind kind, String code) {
     TRANSFORMERS(PythonPackages.NETWORKS),
     TIMM(PythonPackages.NETWORKS),
     PT2(PythonPackages.NETWORKS),
+    INT8(PythonPackages.ONNX),
     PICKLE(PythonPackages.TABLES),
     XGBOOST(PythonPackages.TABLES),
     LIGHTGBM(PythonPackages.TABLES);
@@ -59,6 +60,11 @@ public record Original(Path path, Kind kind, String code) {
     Kind(PythonPackages packages) {
       this.packages = packages;
     }
+  }
+
+  /** Returns true for a model of scikit-learn, XGBoost or LightGBM. */
+  public boolean isOfTables() {
+    return kind.packages == PythonPackages.TABLES;
   }
 
   /** Returns the original in a file; empty if its format is not one that is converted. */

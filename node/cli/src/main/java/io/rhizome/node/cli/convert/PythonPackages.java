@@ -11,6 +11,7 @@ import java.util.Objects;
 enum PythonPackages {
   /** The size is that on Linux, where PyTorch brings CUDA. */
   NETWORKS("PyTorch, transformers and timm", "up to 6 GB; much less with UV_TORCH_BACKEND=cpu"),
+  ONNX("ONNX and ONNX Runtime", "about 200 MB"),
   TABLES("scikit-learn, XGBoost and LightGBM", "about 400 MB");
 
   final String description;

@@ -48,7 +48,6 @@ final class ModelImporter {
   private static final int MAX_COLUMNS_CHARS = 32 << 10;
 
   @Mixin ModelPublisher publisher = new ModelPublisher();
-  @Mixin ConversionOptions conversion = new ConversionOptions();
 
   /**
    * Publishes all models at a path, and returns the exit status.
@@ -104,6 +103,8 @@ final class ModelImporter {
 
   private int convert(Original original, String name, WorkFolder work, CommandSpec spec)
       throws Exception {
+    ConversionOptions conversion = publisher.conversion;
+    conversion.requirePrecisionFits(original);
     conversion.requireConsent(original);
     LinkedFiles.requireInside(original.path(), original.path(), TaskType.allFiles());
     LinkedFiles.requireInside(original.path(), original.path(), VOCABULARIES);

@@ -4,13 +4,13 @@ package io.rhizome.node.cli.model;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.ConversionCheck;
+import io.rhizome.node.cli.convert.Draft;
 import io.rhizome.node.cli.convert.LocalTrial;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -21,7 +21,6 @@ import io.rhizome.v1.PushModelResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +36,7 @@ import picocli.CommandLine.Option;
 final class ModelPublisher {
   @Mixin NodesChoice target = new NodesChoice();
   @Mixin StepOptions steps = new StepOptions();
+  @Mixin ConversionOptions conversion = new ConversionOptions();
 
   @Option(
       names = {"--model-version", "--version"},
@@ -103,34 +103,31 @@ final class ModelPublisher {
 
   /** Publishes a model under a name, prints where it is, and returns the exit status. */
   int publish(String name, LocalModel local, WorkFolder work, CommandSpec spec) throws Exception {
-    Draft draft = describe(name, local, steps.before(), steps.after(), spec.commandLine().getErr());
-    return send(draft, version, work, spec);
+    PrintWriter err = spec.commandLine().getErr();
+    conversion.noteUnusedSamples(err);
+    Draft draft = describe(name, local, steps.before(), steps.after(), err);
+    int status = conversion.quantizes() ? requireReachable(name, err) : 0;
+    return status != 0 ? status : send(draft, version, work, spec);
   }
 
   /** Publishes a converted model if it answers as its original does. */
   int publishConverted(
-      String name, LocalModel local, Conversion conversion, WorkFolder work, CommandSpec spec)
+      String name, LocalModel local, Conversion converted, WorkFolder work, CommandSpec spec)
       throws Exception {
     PrintWriter err = spec.commandLine().getErr();
     Draft draft = describe(name, local, steps.before(), steps.after(), err);
-    ConversionCheck.Passed check =
-        ConversionCheck.run(conversion, draft.manifest(), draft.files(), work.newFolder());
-    err.println(
-        "checked: %d trial requests get the answers of %s"
-            .formatted(check.requests(), conversion.library()));
-    if (check.example().isEmpty()) {
-      err.println(
-          "note: no trial request is small enough to be signed, so nodes only test that the model runs");
-    } else if (example == null) {
-      draft = draft.withExample(check.example().get());
-    }
-    return send(draft, version, work, spec);
+    return send(
+        ConversionCheck.chooseGraph(converted, draft, work.newFolder(), err::println),
+        version,
+        work,
+        spec);
   }
 
   /** Publishes a model with the settings that it has in another server. Options override them. */
   int publishOfServer(String name, ServerModel model, WorkFolder work, CommandSpec spec)
       throws Exception {
     PrintWriter err = spec.commandLine().getErr();
+    conversion.noteUnusedSamples(err);
     model.notes().forEach(note -> err.println("note: " + note));
     boolean described = describesAll() || !(model.inputs().isEmpty() || model.outputs().isEmpty());
     LocalModel local =
@@ -150,21 +147,6 @@ final class ModelPublisher {
       }
     }
     return send(draft, version > 0 ? version : model.version(), work, spec);
-  }
-
-  /**
-   * A model that has no version number yet.
-   *
-   * @param files the path of each file, by its name in the manifest
-   */
-  private record Draft(Manifest manifest, SortedMap<String, Path> files) {
-    Draft withExample(Path file) throws IOException {
-      SortedMap<String, Path> all = new TreeMap<>(Map.of(Example.FILE, file));
-      List<Manifest.File> described = new ArrayList<>(ModelUpload.describe(all));
-      described.addAll(manifest.files());
-      all.putAll(files);
-      return new Draft(manifest.withFiles(described), all);
-    }
   }
 
   private Draft describe(
@@ -203,8 +185,9 @@ final class ModelPublisher {
   /** Signs and uploads a model as that version, or as the next one if the number is 0. */
   private int send(Draft draft, long number, WorkFolder work, CommandSpec spec) throws Exception {
     PrintWriter err = spec.commandLine().getErr();
-    Draft model =
+    Draft full =
         example == null ? draft : draft.withExample(ExampleFile.convert(example, work.newFolder()));
+    Draft model = conversion.applyPrecision(full, work, err);
     Manifest first = model.manifest();
     if (dryRun) {
       spec.commandLine()

@@ -91,7 +91,7 @@ final class ModelPullCommand implements Callable<Integer> {
       }
       return pullIntoOllama();
     }
-    importer.conversion.validate();
+    importer.publisher.conversion.validate();
     HubClient hub =
         HubClient.of(System.getenv(), Authorities.readCa("--source-ca", sourceCa), err()::println);
     Path folder;
@@ -123,7 +123,15 @@ final class ModelPullCommand implements Callable<Integer> {
 
   private int pullIntoOllama() throws Exception {
     for (String option :
-        List.of("--name", "--file", "--sha256", "--input", "--output", "--param", "--samples")) {
+        List.of(
+            "--name",
+            "--file",
+            "--sha256",
+            "--input",
+            "--output",
+            "--param",
+            "--samples",
+            "--precision")) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
         throw new ConfigException(
             "'%s' is taken for a model of Ollama, which needs no %s; for a model on Hugging Face, write hf://OWNER/NAME"

@@ -56,7 +56,7 @@ final class ModelPushCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    importer.conversion.validate();
+    importer.publisher.conversion.validate();
     if (file != null && engine == null) {
       return importer.publish(file, name, nameOf(file), spec);
     }

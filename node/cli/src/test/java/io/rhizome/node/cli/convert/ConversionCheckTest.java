@@ -69,6 +69,36 @@ class ConversionCheckTest {
   }
 
   @Test
+  void neverSignsASampleOfTheUser() throws Exception {
+    assertThat(chooseGraph("sample-001 (line 1).json", "digits.onnx").files())
+        .containsOnlyKeys("model.onnx");
+  }
+
+  @Test
+  void takesTheFusedGraphIfItPasses() throws Exception {
+    assertThat(chooseGraph("0.json", "digits.onnx").network()).hasParent(folder.resolve("fused"));
+  }
+
+  @Test
+  void keepsThePlainGraphIfTheFusedOneDiffers() throws Exception {
+    assertThat(chooseGraph("0.json", "digits-small.onnx").files())
+        .containsAllEntriesOf(DIGITS.files())
+        .containsKey(Example.FILE);
+  }
+
+  private Draft chooseGraph(String caseName, String fused) throws Exception {
+    Path file = folder.resolve(caseName);
+    right().write(file);
+    Draft plain = new Draft(manifest(), DIGITS.files());
+    Files.copy(
+        plain.network().resolveSibling(fused),
+        Files.createDirectory(folder.resolve("fused")).resolve("model.onnx"));
+    Conversion conversion =
+        new Conversion(folder.resolve("model"), List.of(file), "PyTorch 2.16", List.of());
+    return ConversionCheck.chooseGraph(conversion, plain, folder, line -> {});
+  }
+
+  @Test
   void stopsAtADifferenceInAnyCaseAndShowsIt() throws Exception {
     Example right = right();
     Example wrong =

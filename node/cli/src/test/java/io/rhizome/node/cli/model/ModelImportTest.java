@@ -84,6 +84,16 @@ class ModelImportTest {
   }
 
   @Test
+  void eightBitsNeedEnoughSamples() {
+    Path model = MODELS.resolve("digits.onnx");
+
+    assertThat(push(model, "--precision=int4").err()).contains("must be int8, not 'int4'");
+    assertThat(push(model, "--precision=int8").err()).contains("pass --samples");
+    assertThat(push(model, "--precision=int8", "--samples=" + MODELS.resolve("seven.png")).err())
+        .contains("at least 20 samples, but --samples has 1");
+  }
+
+  @Test
   void keepsTheVersionLabelsAndBatchSizeOfATritonModel() throws Exception {
     String config =
         "max_batch_size: 8 instance_group [{count: 2}] dynamic_batching {max_queue_delay_microseconds: 9}\n";
