@@ -7,7 +7,7 @@ const PARTS = [
   { name: "browser", label: "browser and its link", color: "outside" },
   { name: "network", label: "network", color: "network" },
   { name: "queue", label: "queue", color: "queue" },
-  { name: "preparation", label: "preparation", color: "transfer" },
+  { name: "preparation", label: "preparation", color: "preparation" },
   { name: "model", label: "model", color: "run" },
   { name: "peer", label: "older node", color: "run" },
   { name: "stream", label: "rest of the answer", color: "streamed" },
