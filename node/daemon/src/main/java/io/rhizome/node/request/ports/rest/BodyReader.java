@@ -5,8 +5,12 @@ import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.stream.SubscriptionOption;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.compression.DecompressionException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
@@ -148,7 +152,7 @@ final class BodyReader implements Subscriber<HttpObject> {
   private CompletableFuture<Body> start(HttpRequest http) {
     ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, declaredBytes / SLOWEST_BYTES_A_MILLI);
     RestErrors.setReceiving(ctx, true);
-    http.subscribe(this, ctx.eventLoop());
+    http.subscribe(this, ctx.eventLoop(), SubscriptionOption.WITH_POOLED_OBJECTS);
     return result;
   }
 
@@ -171,7 +175,11 @@ final class BodyReader implements Subscriber<HttpObject> {
       if (result.isDone() || data.isEmpty()) {
         return;
       }
-      unpacker.unpack(data.array(), this::append);
+      if (unpacker.isPlain()) {
+        append(data.byteBuf());
+      } else {
+        unpacker.unpack(data.array(), this::append);
+      }
       hold.received(data.length());
     } catch (MalformedException | RefusedException | JobException | DecompressionException e) {
       refuse(e);
@@ -179,14 +187,20 @@ final class BodyReader implements Subscriber<HttpObject> {
   }
 
   private void append(byte[] part) throws RefusedException {
+    append(Unpooled.wrappedBuffer(part));
+  }
+
+  private void append(ByteBuf part) throws RefusedException {
+    int size = part.readableBytes();
     if (unknown != null && length == 0) {
       // A key that comes first needs no room in the budget that any caller can fill.
-      checkKey(unknown, part, Math.min(part.length, KEY_BYTES));
+      byte[] start = ByteBufUtil.getBytes(part, part.readerIndex(), Math.min(size, KEY_BYTES));
+      checkKey(unknown, start, start.length);
     }
-    ensureCapacity(part.length);
-    System.arraycopy(part, 0, bytes, length, part.length);
+    ensureCapacity(size);
+    part.getBytes(part.readerIndex(), bytes, length, size);
     int before = length;
-    length += part.length;
+    length += size;
     if (unknown != null && before < KEY_BYTES && length >= KEY_BYTES) {
       checkKey(unknown, bytes, KEY_BYTES);
     }

@@ -61,6 +61,11 @@ public final class BodyUnpacker implements AutoCloseable {
     }
   }
 
+  /** Returns whether the body needs no decompression. */
+  boolean isPlain() {
+    return decoder == null;
+  }
+
   public void unpack(byte[] packed, Sink sink)
       throws MalformedException, RefusedException, JobException {
     if (decoder == null) {
