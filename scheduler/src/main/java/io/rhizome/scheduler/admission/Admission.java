@@ -11,8 +11,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,8 +96,8 @@ public final class Admission<W> {
   /** True for the executor, which all models share; false for one model of an engine. */
   private final boolean ofExecutor;
 
-  /** Counts the running and queued requests of the other {@link AdmissionLanes}. */
-  private final IntSupplier inOtherLanes;
+  /** All {@link AdmissionLanes} of the executor, including this one; empty if it has none. */
+  private final List<Admission<W>> lanes;
 
   private final Map<Priority, ClassQueue<W>> queues = new EnumMap<>(Priority.class);
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
@@ -112,7 +112,7 @@ public final class Admission<W> {
 
   /** Creates an idle admission controller for the executor. */
   public Admission(AdmissionConfig config) {
-    this(config, new ConcurrencyLimit(config.initialLimit(), config.maxLimit()), true, () -> 0);
+    this(config, new ConcurrencyLimit(config.initialLimit(), config.maxLimit()), true, List.of());
   }
 
   /**
@@ -120,11 +120,11 @@ public final class Admission<W> {
    * slots}, and then calls {@link #onEnd} or {@link #onLimitChanged}.
    */
   public Admission(EngineSlots slots, int queueCapacity) {
-    this(new AdmissionConfig(1, EngineSlots.MAX, queueCapacity), slots, false, () -> 0);
+    this(new AdmissionConfig(1, EngineSlots.MAX, queueCapacity), slots, false, List.of());
   }
 
-  Admission(AdmissionConfig config, SlotLimit limit, boolean ofExecutor, IntSupplier inOtherLanes) {
-    this.inOtherLanes = inOtherLanes;
+  Admission(AdmissionConfig config, SlotLimit limit, boolean ofExecutor, List<Admission<W>> lanes) {
+    this.lanes = lanes;
     this.config = config;
     this.limit = limit;
     this.ofExecutor = ofExecutor;
@@ -163,8 +163,8 @@ public final class Admission<W> {
       return change;
     }
     if (ticket.priority() != Priority.BATCH) {
-      sawLive = true;
-      lastLiveNanos = nowNanos;
+      noteLive(nowNanos);
+      lanes.forEach(lane -> lane.noteLive(nowNanos));
     }
     if (isSlotFree(nowNanos, ticket.priority()) && isDue(nowNanos, ticket.priority())) {
       shedders.onFreeSlot(nowNanos, ticket);
@@ -203,7 +203,7 @@ public final class Admission<W> {
             nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
       return "too many requests for this model are queued";
     }
-    int queued = waiting + inOtherLanes.getAsInt();
+    int queued = Math.max(waiting, sumOfLanes(Admission::waiting));
     if (queued >= config.room(ticket.priority())
         && !displaceQueued(nowNanos, ticket, other -> true, change)) {
       return "the queue is full: " + queued + " requests wait";
@@ -244,7 +244,7 @@ public final class Admission<W> {
     if (ranNanos >= 0) {
       runTimes.add(ranNanos / ticket.call.size());
       // A wait for another lane's part does not show that this lane has too many slots.
-      if (inOtherLanes.getAsInt() == 0) {
+      if (sumOfLanes(Admission::running) <= running) {
         limit.onEnd(nowNanos, ranNanos, nowNanos - ticket.handedNanos);
       }
     }
@@ -341,6 +341,20 @@ public final class Admission<W> {
     int certain = ofExecutor ? Math.min(all, config.initialLimit()) : all;
     // With more slots, the share above is kept, and paced runs end often enough.
     return ofExecutor && certain >= KEPT_FREE ? slots : Math.min(slots, Math.max(1, certain - 1));
+  }
+
+  private void noteLive(long nowNanos) {
+    sawLive = true;
+    lastLiveNanos = nowNanos;
+  }
+
+  /** Adds up a count of all lanes; 0 if there are none. */
+  int sumOfLanes(ToIntFunction<Admission<W>> count) {
+    int sum = 0;
+    for (Admission<W> lane : lanes) {
+      sum += count.applyAsInt(lane);
+    }
+    return sum;
   }
 
   private boolean expectsLive(long nowNanos) {

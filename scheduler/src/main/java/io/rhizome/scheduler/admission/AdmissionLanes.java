@@ -32,15 +32,15 @@ public final class AdmissionLanes<W> {
 
   /** Creates idle lanes. */
   public AdmissionLanes(AdmissionConfig config) {
-    for (int i = 0; i < LANES; i++) {
-      int lane = i;
-      // A request in parts starts at once and waits later, so its start says nothing about
-      // capacity.
-      SlotLimit limit =
-          lane == 0
-              ? new ConcurrencyLimit(config.initialLimit(), config.maxLimit())
-              : config::initialLimit;
-      lanes.add(new Admission<>(config, limit, true, () -> inFlightOutside(lane)));
+    int workers = config.initialLimit();
+    lanes.add(
+        new Admission<>(config, new ConcurrencyLimit(workers, config.maxLimit()), true, lanes));
+    // No request displaces one of another lane, so long ones leave a quarter of the queue.
+    AdmissionConfig ofLong =
+        new AdmissionConfig(workers, workers, config.queueCapacity() - config.queueCapacity() / 4);
+    while (lanes.size() < LANES) {
+      // A request in parts starts at once and waits later, so its start shows no free capacity.
+      lanes.add(new Admission<>(ofLong, () -> workers, true, lanes));
     }
   }
 
@@ -63,7 +63,7 @@ public final class AdmissionLanes<W> {
     }
     Admission<W> lane = lanes.get(ticket.lane);
     Change<W> change = lane.onEnd(nowNanos, ticket, ranNanos);
-    if (lane.running() == 0 && inFlightOutside(ticket.lane) == 0) {
+    if (lane.sumOfLanes(Admission::running) == 0) {
       runTimes.onIdle(nowNanos);
     }
     return change;
@@ -96,14 +96,6 @@ public final class AdmissionLanes<W> {
 
   /** The number of queued requests. */
   public int waiting() {
-    return lanes.stream().mapToInt(Admission::waiting).sum();
-  }
-
-  private int inFlightOutside(int lane) {
-    int count = 0;
-    for (int i = 0; i < LANES; i++) {
-      count += i == lane ? 0 : lanes.get(i).running() + lanes.get(i).waiting();
-    }
-    return count;
+    return lanes.get(0).sumOfLanes(Admission::waiting);
   }
 }

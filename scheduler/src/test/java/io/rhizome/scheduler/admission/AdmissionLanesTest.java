@@ -40,6 +40,31 @@ class AdmissionLanesTest {
   }
 
   @Test
+  void documentsLeaveRoomInTheQueueForQueries() {
+    for (int i = 0; i < 100; i++) {
+      lanes.offer(0, ticket(SECOND), 2L << (i % 12));
+    }
+
+    for (int i = 0; i < 4; i++) {
+      assertThat(lanes.offer(0, ticket(SECOND), 1).refused()).isEmpty();
+    }
+  }
+
+  @Test
+  void aJobOfDocumentsLeavesASlotAfterALiveQuery() {
+    Ticket<String> query = ticket(SECOND);
+    lanes.offer(0, query, 1);
+    lanes.onEnd(1, query, 1);
+
+    for (int i = 0; i < 3; i++) {
+      lanes.offer(2, new Ticket<>("m", "", Priority.BATCH, SECOND, ""), 4);
+    }
+
+    assertThat(lanes.waiting()).isEqualTo(2);
+    assertThat(lanes.load(2).inFlight()).isEqualTo(1);
+  }
+
+  @Test
   void waitingForPartsDoesNotLowerTheLimitOfQueries() {
     lanes.offer(0, ticket(600 * SECOND), 1_000);
 

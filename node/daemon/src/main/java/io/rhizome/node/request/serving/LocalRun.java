@@ -249,7 +249,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onCompleted() {
-    node.admission().ended(ticket, model.name(), timing.ranNanos());
+    node.admission().ended(ticket, model.name(), timing.workerNanos());
     InputStream answer = response;
     if (answer == null) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
@@ -261,7 +261,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onFailed(InferenceException failure) {
-    node.admission().ended(ticket, model.name(), timing.ranNanos());
+    node.admission().ended(ticket, model.name(), timing.workerNanos());
     fail(ServingError.of(failure));
   }
 

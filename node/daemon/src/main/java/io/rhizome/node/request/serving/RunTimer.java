@@ -64,7 +64,10 @@ final class RunTimer {
     workerNanos = times.workerNanos();
   }
 
-  /** Returns the time for which the request occupied workers, summed over its parts. */
+  /**
+   * Returns the time for which the request occupied workers, summed over its parts; -1 if it never
+   * started.
+   */
   long workerNanos() {
     return workerNanos < 0 ? ranNanos() : workerNanos;
   }
@@ -78,7 +81,7 @@ final class RunTimer {
    * Returns the model's execution time without the waits between its parts, or -1 if it never
    * started.
    */
-  long ranNanos() {
+  private long ranNanos() {
     if (startedNanos == 0) {
       return -1;
     }

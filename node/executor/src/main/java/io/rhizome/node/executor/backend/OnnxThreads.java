@@ -3,6 +3,9 @@ package io.rhizome.node.executor.backend;
 
 import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtSession;
+import com.sun.jna.CallbackThreadInitializer;
+import com.sun.jna.Native;
+import io.rhizome.node.executor.cores.Workers;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -54,6 +57,8 @@ final class OnnxThreads {
     this.threads = threads;
     this.unclaimedCores = unclaimedCores;
     this.callback = (userData, outputs, count, status) -> park(status);
+    Native.setCallbackThreadInitializer(
+        callback, new CallbackThreadInitializer(/* daemon= */ true, /* detach= */ true));
   }
 
   /** Begins a call that may use that many cores. {@link #endCall} must follow. */
@@ -133,9 +138,14 @@ final class OnnxThreads {
     }
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // Only latency depends on it.
   private void park(long status) {
     api.releaseStatus(status);
     boolean onPool = !lock.isHeldByCurrentThread();
+    if (onPool) {
+      // Java gives normal priority to a native thread that calls it.
+      Thread.currentThread().setPriority(Workers.THREAD_PRIORITY);
+    }
     lock.lock();
     try {
       parked++;

@@ -190,17 +190,19 @@ final class DeclaredSteps implements AutoCloseable {
 
   /** Estimates a request's parts from its bytes of text, or else its rows. Does not validate it. */
   long estimateParts(List<Tensor> given) {
+    if (task == null) {
+      return 1;
+    }
+    // Other tasks cut a long text, but a question is asked of all of it.
+    boolean readsAll = given.stream().anyMatch(input -> input.name().equals("question"));
     long parts = 1;
-    if (task != null) {
-      for (Tensor input : given) {
-        long rows = input.shape().isEmpty() ? 1 : input.shape().get(0);
-        parts =
-            Math.max(
-                parts,
-                input.name().equals("text")
-                    ? input.data().remaining() / TEXT_BYTES_PER_PART
-                    : rows);
+    for (Tensor input : given) {
+      long count = input.shape().isEmpty() ? 1 : input.shape().get(0);
+      if (input.name().equals("text")) {
+        long byBytes = input.data().remaining() / TEXT_BYTES_PER_PART;
+        count = readsAll ? byBytes : Math.min(count, byBytes);
       }
+      parts = Math.max(parts, count);
     }
     return parts;
   }

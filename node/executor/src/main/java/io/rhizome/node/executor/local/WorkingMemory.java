@@ -87,10 +87,22 @@ final class WorkingMemory {
   }
 
   private synchronized void leaveLine() {
-    if (line.remove(Thread.currentThread()) != null) {
+    boolean hadTurn = hasTurn();
+    StopSignal request = line.remove(Thread.currentThread());
+    if (request != null) {
+      // The other parts of this request go to the back, so that requests take turns.
+      for (Thread thread : line.keySet().stream().skip(hadTurn ? 0 : 1).toList()) {
+        if (line.remove(thread, request)) {
+          line.put(thread, request);
+        }
+      }
       onWaiting.accept(Math.max(0, line.size() - 1));
       notifyAll();
     }
+  }
+
+  private boolean hasTurn() {
+    return !line.isEmpty() && Thread.currentThread().equals(line.keySet().iterator().next());
   }
 
   private synchronized void awaitTurn(StopSignal stop) throws InferenceException {
@@ -101,7 +113,7 @@ final class WorkingMemory {
     line.put(Thread.currentThread(), stop);
     onWaiting.accept(line.size() - 1);
     try {
-      while (!Thread.currentThread().equals(line.keySet().iterator().next())) {
+      while (!hasTurn()) {
         stop.check();
         wait(POLL_MILLIS);
       }

@@ -108,10 +108,11 @@ public final class ImageSteps implements ModelTask {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
     int rows = (int) model.rowsPerPart(RowCost.rowsWithin(BYTES_PER_CALL, steps.maxTensorBytes()));
     boolean maySplit = unrelatedImages || model.hasIndependentRows();
-    // Decoding refuses a request with too many images.
-    if (files.size() <= rows || files.size() > Preprocess.MAX_IMAGES || !maySplit) {
+
+    if (files.size() <= rows || !maySplit) {
       return run(files, 0, model, answer);
     }
+    requireFewEnough(files);
     JoinedOutputs joined = new JoinedOutputs(files.size());
     model.runParts(
         (files.size() + rows - 1) / rows,
@@ -122,6 +123,16 @@ public final class ImageSteps implements ModelTask {
           }
         });
     return joined.isJoinable() ? joined.join() : run(files, 0, model, answer);
+  }
+
+  /** Fails if a request that runs in parts has too many images. */
+  void requireFewEnough(List<ByteBuffer> files) throws InferenceException {
+    if (files.size() > Preprocess.MAX_IMAGES) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "input '%s': %d images; at most %d per request are allowed"
+              .formatted(encoded.name(), files.size(), Preprocess.MAX_IMAGES));
+    }
   }
 
   /** Does the same for a part of a request, which begins with the image of index {@code first}. */

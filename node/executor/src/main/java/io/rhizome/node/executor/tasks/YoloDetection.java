@@ -8,7 +8,6 @@ import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.ImageSize;
 import io.rhizome.node.executor.steps.Letterbox;
-import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
@@ -95,12 +94,7 @@ final class YoloDetection implements ModelTask {
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
-    if (files.size() > Preprocess.MAX_IMAGES) {
-      throw new InferenceException(
-          Code.INVALID_ARGUMENT,
-          "input '%s': %d images; at most %d per request are allowed"
-              .formatted(ImageSteps.IMAGE, files.size(), Preprocess.MAX_IMAGES));
-    }
+    images.requireFewEnough(files);
     String[] answers = new String[files.size()];
     model.runParts(
         answers.length,

@@ -322,11 +322,23 @@ class LargeRequestsTest {
   }
 
   @Test
-  void runsImagesInOneCallIfOutputsHaveNoRowForEach() throws Exception {
+  void runsTensorsInOneCallIfOutputsHaveNoRowForEach() throws Exception {
+    mediaModel = inputs -> List.of(zeros("logits:FP32[-1,2]", 1));
+    classifyImages(1);
+    calls.clear();
+    Tensor pixels = zeros("pixel_values:FP32[-1,3,224,224]", 13);
+
+    assertThat(infer(executor, request(id("m"), pixels)).outputs().get(0).shape())
+        .containsExactly(1L, 2L);
+    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(13L);
+  }
+
+  @Test
+  void runsEachImageAloneIfTheModelFailsTheBatchTrial() throws Exception {
     mediaModel = inputs -> List.of(zeros("logits:FP32[-1,2]", 1));
 
-    assertThat(classifyImages(13).shape()).containsExactly(1L, 2L);
-    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(13L);
+    assertThat(classifyImages(100).shape()).containsExactly(100L, 2L);
+    assertThat(calls).extracting(shape -> shape.get(0)).hasSize(100).containsOnly(1L);
   }
 
   @ParameterizedTest
