@@ -12,7 +12,6 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,32 +39,15 @@ final class Agreement {
   private final Map<String, Spread> spreads = new TreeMap<>();
   private final Map<String, String> rules = new TreeMap<>();
 
-  /** For each sample that agrees in all else, the root mean square error of its numeric outputs. */
-  private final List<Map<Spread, Double>> errors = new ArrayList<>();
+  /** For each sample that agrees in all else, the errors of its numeric outputs. */
+  private final List<Map<Spread, double[]>> errors = new ArrayList<>();
 
   private boolean hasEvidence;
-
-  /** The standard deviation of an output's values in all samples. One score alone has none. */
-  private static final class Spread {
-    private long count;
-    private double mean;
-    private double squares;
-
-    void add(double value) {
-      double distance = value - mean;
-      mean += distance / ++count;
-      squares += distance * (value - mean);
-    }
-
-    double deviation() {
-      return Math.sqrt(squares / Math.max(1, count));
-    }
-  }
 
   /** Adds the two answers for one sample. Classes or texts stand for the scores beside them. */
   void add(List<Tensor> original, List<Tensor> reduced) throws IOException, InferenceException {
     boolean hasTexts = original.stream().anyMatch(output -> output.datatype() == Datatype.BYTES);
-    Map<Spread, Double> own = new HashMap<>();
+    Map<Spread, double[]> own = new HashMap<>();
     boolean agrees = true;
     for (int i = 0; i < original.size(); i++) {
       Tensor right = original.get(i);
@@ -90,7 +72,7 @@ final class Agreement {
         .filter(
             sample ->
                 sample.entrySet().stream()
-                    .allMatch(error -> error.getValue() <= MAX_ERROR * error.getKey().deviation()))
+                    .allMatch(error -> error.getKey().relativeError(error.getValue()) <= MAX_ERROR))
         .count();
   }
 
@@ -104,7 +86,7 @@ final class Agreement {
     return String.join(" and ", rules.values().stream().distinct().toList());
   }
 
-  private boolean numbersAgree(Tensor original, Tensor reduced, Map<Spread, Double> own) {
+  private boolean numbersAgree(Tensor original, Tensor reduced, Map<Spread, double[]> own) {
     String name = original.name();
     hasEvidence |= original.data().hasRemaining();
     if (!TensorNumbers.of(original).areFloats()) {
@@ -119,10 +101,7 @@ final class Agreement {
     }
     rules.put(name, "an error of at most " + MAX_ERROR + " standard deviations");
     Spread spread = spreads.computeIfAbsent(name, unused -> new Spread());
-    Arrays.stream(right).forEach(spread::add);
-    double[] error =
-        IntStream.range(0, right.length).mapToDouble(i -> given[i] - right[i]).toArray();
-    own.put(spread, Math.sqrt(dot(error, error) / Math.max(1, error.length)));
+    own.put(spread, spread.add(original.shape(), right, given));
     return true;
   }
 
