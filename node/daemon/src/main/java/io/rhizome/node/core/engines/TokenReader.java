@@ -133,6 +133,8 @@ public final class TokenReader {
     for (int at = skipTextEvent(chunk); at < chunk.length; at++) {
       if (state == State.STRING) {
         at = readText(chunk, at);
+      } else if (state == State.STRUCTURE && skippedDepth > 0 && next == Position.OTHER) {
+        at = skipNumbers(chunk, at);
       }
       if (at < chunk.length) {
         read((char) (chunk[at] & 0xff));
@@ -179,6 +181,15 @@ public final class TokenReader {
       int kept = Math.min(to - from, MAX_NAME_LENGTH - nameLength);
       System.arraycopy(chunk, from, name, nameLength, kept);
       nameLength += kept;
+    }
+    return to;
+  }
+
+  /** Returns the end of a run of digits, signs, points and commas, such as an embedding. */
+  private static int skipNumbers(byte[] chunk, int from) {
+    int to = from;
+    while (to < chunk.length && chunk[to] >= ',' && chunk[to] <= '9') {
+      to++;
     }
     return to;
   }
