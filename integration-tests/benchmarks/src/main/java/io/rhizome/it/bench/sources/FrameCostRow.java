@@ -111,7 +111,8 @@ final class FrameCostRow implements SourcesRow {
   }
 
   private static double executorSeconds(NodeProcess node) throws IOException {
-    return ProcessCounters.threadSeconds(node.pid(), List.of("rhizome-executo"));
+    // The threads of ONNX Runtime inherit the name of the loader, which starts them.
+    return ProcessCounters.threadSeconds(node.pid(), List.of("rhizome-executo", "rhizome-loader-"));
   }
 
   private static String detector(PlantAndCloud sites) throws IOException, InterruptedException {
