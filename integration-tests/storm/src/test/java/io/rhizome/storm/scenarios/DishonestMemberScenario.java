@@ -28,7 +28,8 @@ final class DishonestMemberScenario implements Scenario {
     try (ScriptedMesh mesh = ScriptedMesh.found(world, "a", "a", "a", "a")) {
       for (int i : mesh.all()) {
         Path roster = mesh.node(i).directory().resolve("roster.yaml");
-        Files.writeString(roster, Files.readString(roster).replace("protect: true", ""));
+        Files.writeString(
+            roster, Files.readString(roster).replace("protect: true", "protect: false"));
       }
       mesh.start();
       int follower = mesh.withRole("FOLLOWER").get(0);

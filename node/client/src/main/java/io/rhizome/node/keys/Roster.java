@@ -31,8 +31,13 @@ public final class Roster {
   /** The default file name. */
   public static final String FILE = "roster.yaml";
 
-  /** Marks a protected mesh. It is a comment, because clients of 0.4 refuse an unknown field. */
+  /** Release 0.5 protects a mesh only if its roster has this comment, and refuses a new field. */
   private static final String PROTECT = "# protect: true";
+
+  private static final String DO_NOT_PROTECT = "# protect: false";
+
+  /** Ends the opening comment that releases up to 0.5 wrote. This release must not write it. */
+  private static final String EARLIER_HEADER = ". An id is the SHA-256 of the public key.";
 
   private static final List<String> LABELS = List.of("region", "site", "tier");
 
@@ -70,7 +75,7 @@ public final class Roster {
     }
   }
 
-  /** Creates the roster of a mesh that is not protected, which release 0.4 can found too. */
+  /** Creates the roster of a mesh that is not protected. */
   public Roster(Collection<Entry> nodes, Collection<Entry> operators) {
     this(nodes, operators, false);
   }
@@ -154,7 +159,18 @@ public final class Roster {
     return new Roster(
         unique(yaml, "/nodes", lists.nodes(), seen),
         unique(yaml, "/operators", lists.operators(), seen),
-        text.lines().anyMatch(line -> line.strip().equals(PROTECT)));
+        asksForProtection(text));
+  }
+
+  /**
+   * A tool may strip comments, so a roster without any is protected. One that an earlier release
+   * wrote keeps its meaning, because a founding node may start from it long after the others.
+   */
+  private static boolean asksForProtection(String text) {
+    List<String> lines = text.lines().map(String::strip).toList();
+    return lines.contains(PROTECT)
+        || lines.stream()
+            .noneMatch(line -> line.equals(DO_NOT_PROTECT) || line.endsWith(EARLIER_HEADER));
   }
 
   private static List<Entry> unique(
@@ -176,12 +192,13 @@ public final class Roster {
     StringBuilder text = new StringBuilder(1024);
     text.append(
         "# The mesh's initial members. All initial nodes need the same file. After their\n");
-    text.append("# first start, policy holds the list. An id is the SHA-256 of the public key.\n");
+    text.append(
+        "# first start, policy holds the list. Each id is the SHA-256 of its public key.\n");
     if (isProtected) {
       text.append(
-          "# The next comment is a setting, and must stay: it makes every node verify policy.\n");
-      text.append(PROTECT + "\n");
+          "# The next comment makes nodes of release 0.5 verify policy, as later ones do.\n");
     }
+    text.append(isProtected ? PROTECT : DO_NOT_PROTECT).append("\n");
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
     text.append("# Keys that may push, load and unload models.\n");
