@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
-import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.node.core.mesh.PathReport.State;
+import io.rhizome.node.core.mesh.PeerState.SettledPaths;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +39,9 @@ import org.jspecify.annotations.Nullable;
  * any        the peer restarts, or either node's addresses change  untried
  * </pre>
  *
- * <p>A peer has state only while it is in use, and has either a fault or several addresses.
+ * <p>A peer has state only while it is in use, and has either a fault or several addresses. {@link
+ * PeerState} holds it, {@link ProbePlanner} chooses the probes, and {@link PathReports} describes
+ * the result.
  */
 public final class PathTable {
   /** A peer counts as in use for this long after its last connection. */
@@ -49,17 +49,6 @@ public final class PathTable {
 
   /** A peer whose direct path has worked for this long is forgotten, with its pauses. */
   private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  /** Evidence of this age says nothing about a fault that has just begun. */
-  private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-  /** Gossip's next probe corrects a loss by chance within this time. */
-  private static final long CHANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-
-  private static final int STALLS_TO_REPORT = 2;
-
-  /** Covers the addresses of a peer, and the detours of several rounds. */
-  private static final int MAX_FINDINGS = 24;
 
   private final Function<NodeId, LinkProfile> links;
   private final Map<NodeId, PeerState> peers = new ConcurrentHashMap<>();
@@ -72,81 +61,6 @@ public final class PathTable {
 
   /** The probes to start, and the time until the next tick; {@link Long#MAX_VALUE} for none. */
   record Due(List<Probe> probes, long nextTickNanos) {}
-
-  /** What findings depend on. They are void once it changes. */
-  private record Setting(long bootEpoch, List<Endpoint> addresses, List<Endpoint> ownAddresses) {
-    static Setting of(MembershipView view, Member peer) {
-      return new Setting(
-          peer.incarnation() >>> 32,
-          MemberAddresses.mesh(peer.state()),
-          view.member(view.self())
-              .map(self -> MemberAddresses.mesh(self.state()))
-              .orElse(List.of()));
-    }
-  }
-
-  /** The direct paths for calls, which hold as long as the peer's entry and the findings do. */
-  private record SettledPaths(Member peer, Map<PeerPath, Finding> findings, List<PeerPath> paths) {
-    @SuppressWarnings("ReferenceEquality") // Both are replaced when they change.
-    boolean holdFor(Member currentPeer, Map<PeerPath, Finding> currentFindings) {
-      return peer == currentPeer && findings == currentFindings;
-    }
-  }
-
-  private static final class PeerState {
-    volatile @Nullable SettledPaths settled;
-    volatile Map<PeerPath, Finding> findings = Map.of();
-
-    /** The end of the time in which a ping on a direct path may still be answered. */
-    volatile long doubtedUntilNanos;
-
-    /** The direct paths at the last tick; none if the peer can only dial out. */
-    volatile List<PeerPath> direct = List.of();
-
-    final ProbeSchedule schedule;
-    final Slowdown slowdown;
-    @Nullable Setting setting;
-    @Nullable Reachability reachability;
-    long usedNanos;
-    long troubleNanos;
-
-    /** The number of times that a working path has failed. */
-    int faults;
-
-    /** False if the best path was a failing one at the last tick. */
-    boolean served = true;
-
-    /** The time at which {@link #served} became false. */
-    long unservedSinceNanos;
-
-    PeerState(long nowNanos) {
-      schedule = new ProbeSchedule(nowNanos);
-      slowdown = new Slowdown(nowNanos);
-      doubtedUntilNanos = nowNanos;
-      usedNanos = nowNanos;
-      troubleNanos = nowNanos;
-    }
-
-    void put(PeerPath path, Finding finding) {
-      Map<PeerPath, Finding> all = new HashMap<>(findings);
-      all.put(path, finding);
-      if (all.size() > MAX_FINDINGS) {
-        all.entrySet().stream()
-            .filter(
-                entry -> !entry.getKey().isDirect() && entry.getValue() instanceof Finding.Fails)
-            .min(Comparator.comparingLong(entry -> entry.getValue().atNanos()))
-            .map(Map.Entry::getKey)
-            .ifPresent(all::remove);
-      }
-      findings = all;
-    }
-
-    void forget(BiPredicate<PeerPath, Finding> which) {
-      Map<PeerPath, Finding> all = new HashMap<>(findings);
-      all.entrySet().removeIf(entry -> which.test(entry.getKey(), entry.getValue()));
-      findings = all;
-    }
-  }
 
   /** Creates a table without evidence. {@code links} describes the link to a peer. */
   public PathTable(Function<NodeId, LinkProfile> links) {
@@ -191,16 +105,7 @@ public final class PathTable {
   /** True if a ping to a peer is unanswered, or its direct paths have failed. */
   public boolean isInDoubt(long nowNanos, NodeId peer) {
     PeerState state = peers.get(peer);
-    if (state == null) {
-      return false;
-    }
-    boolean fails = false;
-    boolean works = false;
-    for (Map.Entry<PeerPath, Finding> entry : state.findings.entrySet()) {
-      fails |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Fails;
-      works |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Works;
-    }
-    return nowNanos - state.doubtedUntilNanos < 0 || (fails && !works);
+    return state != null && state.isInDoubt(nowNanos);
   }
 
   /** Returns the relays of which a call to a peer needs one; empty if a direct path may do. */
@@ -217,19 +122,16 @@ public final class PathTable {
   }
 
   /**
-   * Returns how routers see a peer. A circuit counts as direct, since a call takes it by itself.
-   * Nodes of 0.2 take no circuits, so gossip's helper must forward the request if the peer is one,
-   * or if the helper is one and no other relay leads there.
+   * Returns how routers see a peer. A circuit counts as direct, since a call takes it by itself. If
+   * gossip's helper is no member any more and no other relay leads there, routers see that helper,
+   * and so exclude the peer.
    */
   public Reachability reachability(long nowNanos, MembershipView view, Member peer) {
     boolean blocked = isBlocked(peer.id());
     if (!(peer.reachability() instanceof Reachability.Via via)) {
       return blocked ? Reachability.NONE : peer.reachability();
     }
-    if (!peer.relaying().supported()) {
-      return via;
-    }
-    if (view.member(via.relay()).filter(helper -> helper.relaying().supported()).isPresent()) {
+    if (view.member(via.relay()).isPresent()) {
       return blocked ? Reachability.NONE : Reachability.DIRECT;
     }
     return blocked || ranking(nowNanos, view, peer).forCalls().stream().allMatch(PeerPath::isDirect)
@@ -243,23 +145,7 @@ public final class PathTable {
    */
   public boolean isBlocked(NodeId peer) {
     PeerState state = peers.get(peer);
-    if (state == null) {
-      return false;
-    }
-    Map<PeerPath, Finding> findings = state.findings;
-    for (PeerPath path : state.direct) {
-      if (!(findings.get(path) instanceof Finding.Fails fails) || fails.failedProbes() == 0) {
-        return false;
-      }
-    }
-    boolean ignored = false;
-    for (Finding finding : findings.values()) {
-      if (!(finding instanceof Finding.Fails fails)) {
-        return false;
-      }
-      ignored |= fails.failedProbes() > 0 && fails.fault() != PathFault.REFUSED;
-    }
-    return ignored;
+    return state != null && state.isBlocked();
   }
 
   boolean hasFailed(PeerPath path) {
@@ -306,31 +192,7 @@ public final class PathTable {
 
   /** Records that a connection could not be made, broke, or fell silent. */
   synchronized void onFailed(long nowNanos, PeerPath path, PathFault fault) {
-    PeerState state = state(nowNanos, path.peer());
-    state.troubleNanos = nowNanos;
-    if (state.findings.get(path) instanceof Finding.Fails before) {
-      boolean saysMore = before.failedProbes() == 0 && fault != PathFault.SILENT;
-      state.put(
-          path,
-          new Finding.Fails(
-              nowNanos,
-              before.sinceNanos(),
-              saysMore ? fault : before.fault(),
-              before.failedProbes()));
-      if (!state.served) {
-        // Calls wait for the peer, and no pause should keep them from a link that has healed.
-        state.schedule.hasten(PeerPath::isDirect);
-      }
-      return;
-    }
-    state.faults++;
-    state.forget(
-        (other, finding) ->
-            finding instanceof Finding.Works
-                && nowNanos - finding.atNanos() > STALE_NANOS
-                && (path.isDirect() || !other.isDirect()));
-    state.put(path, new Finding.Fails(nowNanos, nowNanos, fault, 0));
-    state.schedule.hasten(path::equals);
+    state(nowNanos, path.peer()).onFailed(nowNanos, path, fault);
   }
 
   /** Records the late answer to a ping. */
@@ -388,25 +250,7 @@ public final class PathTable {
       return;
     }
     state.schedule.onEnded(nowNanos, path, fault == null, links.apply(path.peer()));
-    Finding before = state.findings.get(path);
-    if (fault == null) {
-      state.put(path, new Finding.Works(nowNanos, rttNanos));
-      if (!path.isDirect()) {
-        // The link may just have healed, or the peer was starting when it refused a connection.
-        state.schedule.hasten(PeerPath::isDirect);
-      }
-    } else if (!isOutdated(probe, fault, before)) {
-      Finding.Fails earlier = before instanceof Finding.Fails fails ? fails : null;
-      int failedProbes = earlier != null && earlier.fault() == fault ? earlier.failedProbes() : 0;
-      state.troubleNanos = nowNanos;
-      state.put(
-          path,
-          new Finding.Fails(
-              nowNanos,
-              earlier == null ? nowNanos : earlier.sinceNanos(),
-              fault,
-              failedProbes + 1));
-    }
+    state.onProbed(nowNanos, probe, fault, rttNanos);
   }
 
   /** Records that a probe has ended without a finding. The next needs no pause. */
@@ -415,13 +259,6 @@ public final class PathTable {
     if (state != null) {
       state.schedule.onEnded(nowNanos, path, true, links.apply(path.peer()));
     }
-  }
-
-  /** The link may have healed after a probe's last packet. Small calls do not refute a stall. */
-  private static boolean isOutdated(Probe probe, PathFault fault, @Nullable Finding before) {
-    return before instanceof Finding.Works works
-        && works.atNanos() - probe.startedNanos() > 0
-        && (fault != PathFault.STALLED || works.rttNanos() != Finding.Works.UNPROBED);
   }
 
   /**
@@ -445,8 +282,19 @@ public final class PathTable {
       if (peer == null || !peer.status().usable() || isNeedless(nowNanos, view, peer, state)) {
         peers.remove(id);
       } else {
-        PeerState current = followGossip(nowNanos, view, peer, state);
-        nextNanos = Math.min(nextNanos, schedule(nowNanos, view, peer, current, probes));
+        PeerState current = state.followGossip(nowNanos, view, peer);
+        peers.put(id, current);
+        long nanos =
+            ProbePlanner.schedule(
+                nowNanos,
+                view,
+                peer,
+                current,
+                ranking(nowNanos, view, peer),
+                link(nowNanos, id),
+                helpedSinceNanos.get(id),
+                probes);
+        nextNanos = Math.min(nextNanos, nanos);
       }
     }
     return new Due(probes, nextNanos);
@@ -479,95 +327,6 @@ public final class PathTable {
             && ranking(nowNanos, view, peer).toProbe().isEmpty());
   }
 
-  /** Returns the peer's state, which is a new one if the old one is void. */
-  private PeerState followGossip(long nowNanos, MembershipView view, Member peer, PeerState known) {
-    Setting setting = Setting.of(view, peer);
-    Setting before = known.setting;
-    PeerState state = known;
-    if (before != null && before.bootEpoch() != setting.bootEpoch()) {
-      state = new PeerState(nowNanos);
-      state.usedNanos = known.usedNanos;
-      peers.put(peer.id(), state);
-    } else if (before != null && !before.equals(setting)) {
-      // A failed path stays failed until its probe, since calls would otherwise return to it.
-      state.forget(
-          (path, finding) ->
-              path.isDirect()
-                  && (finding instanceof Finding.Works
-                      || !setting.addresses().contains(path.address())));
-      state.schedule.hastenAll(nowNanos);
-    }
-    state.setting = setting;
-    Reachability reachability = peer.reachability();
-    if (state.reachability != null
-        && !state.reachability.getClass().equals(reachability.getClass())) {
-      if (PeerPaths.isBehindBrokenLink(peer)) {
-        state.forget((path, finding) -> path.isDirect() && finding instanceof Finding.Works);
-      } else if (reachability instanceof Reachability.Direct) {
-        state.schedule.hasten(PeerPath::isDirect);
-      }
-    }
-    state.reachability = reachability;
-    return state;
-  }
-
-  /** Adds the probes that are due, and returns the time until the next may be. */
-  private long schedule(
-      long nowNanos, MembershipView view, Member peer, PeerState state, List<Probe> probes) {
-    PathRanking ranking = ranking(nowNanos, view, peer);
-    PeerPath best = ranking.forCalls().get(0);
-    boolean served = !ranking.fails(best);
-    if (state.served && !served) {
-      state.unservedSinceNanos = nowNanos;
-      state.schedule.hastenAll(nowNanos);
-    }
-    state.served = served;
-    state.direct = peer.relaying().dialsOutOnly() ? List.of() : ranking.direct();
-    if (best.isDirect() && ranking.works(best)) {
-      state.forget((path, finding) -> !path.isDirect());
-    }
-    LinkProfile link = link(nowNanos, peer.id());
-    boolean down = PeerPaths.seemsDown(peer);
-    if (down && link.isMetered()) {
-      return Long.MAX_VALUE;
-    }
-    Long helpedNanos = helpedSinceNanos.get(peer.id());
-    if (helpedNanos != null && state.faults == 0 && nowNanos - helpedNanos < CHANCE_NANOS) {
-      return helpedNanos + CHANCE_NANOS - nowNanos;
-    }
-    List<PeerPath> wanted =
-        ranking.toProbe().stream().filter(path -> path.isDirect() || !down).toList();
-    state.schedule.retain(path -> wanted.contains(path) || state.findings.containsKey(path));
-    long nextNanos = Long.MAX_VALUE;
-    for (PeerPath path : wanted) {
-      boolean isDetour =
-          !path.isDirect()
-              && !path.firstHop().equals(view.self())
-              && !peer.relaying().dialsOutOnly();
-      long nanos = state.schedule.nanosUntilDue(nowNanos, path, isDetour, link);
-      if (nanos <= 0) {
-        state.schedule.onStarted(nowNanos, path, isDetour, link);
-        probes.add(new Probe(path, nowNanos, needsPadding(nowNanos, state, path, link)));
-      } else {
-        nextNanos = Math.min(nextNanos, nanos);
-      }
-    }
-    return nextNanos;
-  }
-
-  /**
-   * Full packets cost 15 kB. A metered link gets them only if its trouble recurs, and a link whose
-   * trouble is a slowdown only after a stall.
-   */
-  private static boolean needsPadding(
-      long nowNanos, PeerState state, PeerPath path, LinkProfile link) {
-    if (state.findings.get(path) instanceof Finding.Fails fails
-        && fails.fault() == PathFault.STALLED) {
-      return true;
-    }
-    return !state.slowdown.lasts(nowNanos) && (!link.isMetered() || state.faults > 1);
-  }
-
   /** Returns the link to a peer, as slow as its pings have lately shown it to be. */
   LinkProfile link(long nowNanos, NodeId peer) {
     PeerState state = peers.get(peer);
@@ -587,42 +346,13 @@ public final class PathTable {
 
   /** Describes the path that a call to a peer takes now. */
   public synchronized PathReport report(long nowNanos, MembershipView view, Member peer) {
-    PathRanking ranking = ranking(nowNanos, view, peer);
-    PeerPath best = ranking.forCalls().get(0);
-    PeerPath rejected =
-        ranking.direct().stream()
-            .takeWhile(path -> ranking.fails(best) || !path.equals(best))
-            .filter(ranking::fails)
-            .findFirst()
-            .orElse(null);
-    Finding.Fails failure =
-        ranking.findings().get(rejected == null ? best : rejected) instanceof Finding.Fails fails
-            ? fails
-            : null;
     PeerState state = peers.get(peer.id());
-    boolean around = !best.isDirect() && !peer.relaying().dialsOutOnly();
-    if (state == null || failure == null) {
-      // Gossip rarely probes across a metered link, so its news may be old.
-      Long sinceNanos =
-          state == null && !links.apply(peer.id()).isMetered()
-              ? helpedSinceNanos.get(peer.id())
-              : null;
-      return new PathReport(
-          best,
-          around ? State.DETOUR : State.USUAL,
-          null,
-          null,
-          sinceNanos == null ? 0 : nowNanos - sinceNanos);
-    }
-    long lastedNanos = nowNanos - failure.sinceNanos();
-    State verdict = around ? State.DETOUR : State.USUAL;
-    if (failure.fault() == PathFault.STALLED && failure.failedProbes() >= STALLS_TO_REPORT) {
-      verdict = State.STALLED;
-    } else if (ranking.fails(best)) {
-      verdict = State.BLOCKED;
-      lastedNanos = state.served ? 0 : nowNanos - state.unservedSinceNanos;
-    }
-    return new PathReport(best, verdict, rejected, failure.fault(), lastedNanos);
+    // Gossip rarely probes across a metered link, so its news may be old.
+    Long sinceNanos =
+        state == null && !links.apply(peer.id()).isMetered()
+            ? helpedSinceNanos.get(peer.id())
+            : null;
+    return PathReports.of(nowNanos, peer, ranking(nowNanos, view, peer), state, sinceNanos);
   }
 
   /** Describes the peers that are not reached as usual, in the order of their ids. */
