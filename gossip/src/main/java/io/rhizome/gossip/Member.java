@@ -24,8 +24,31 @@ public record Member(
     long rttNanos,
     Reachability reachability,
     @Nullable Coordinate coordinate,
-    Relaying relaying) {
-  /** Creates a member that neither needs relays nor can be one. */
+    Relaying relaying,
+    PeerRelease release) {
+  /** Creates a member of this release. */
+  public Member(
+      NodeId id,
+      Status status,
+      long incarnation,
+      NodeState state,
+      long rttNanos,
+      Reachability reachability,
+      @Nullable Coordinate coordinate,
+      Relaying relaying) {
+    this(
+        id,
+        status,
+        incarnation,
+        state,
+        rttNanos,
+        reachability,
+        coordinate,
+        relaying,
+        PeerRelease.SINCE_0_5);
+  }
+
+  /** Creates a member that needs no relays. */
   public Member(
       NodeId id,
       Status status,
@@ -44,7 +67,8 @@ public record Member(
 
   /** Returns a copy with the given advertised state. */
   public Member withState(NodeState other) {
-    return new Member(id, status, incarnation, other, rttNanos, reachability, coordinate, relaying);
+    return new Member(
+        id, status, incarnation, other, rttNanos, reachability, coordinate, relaying, release);
   }
 
   /** SWIM's states, with a voluntary leave kept apart from a death. */

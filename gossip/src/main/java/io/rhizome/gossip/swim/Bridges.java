@@ -11,7 +11,6 @@ import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnRecords;
 import io.rhizome.gossip.swim.records.SignedRecord;
 import io.rhizome.gossip.swim.spread.PacketSink;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,29 +75,6 @@ final class Bridges {
   /** True if this node is an end of any bridge. */
   boolean isAnyOpen() {
     return !open.isEmpty();
-  }
-
-  /**
-   * Returns whether a site may get no updates at all, for one of its members at one relay. In
-   * release 0.4, a site behind a NAT leaves the heartbeats to another such site if their link has
-   * no price, although the two cannot gossip.
-   */
-  boolean isLeftOut(Peer peer) {
-    return peer.metered
-        && peer.dialsOutOnly()
-        && !peer.contact.knowsLeaves()
-        && open.values().stream().noneMatch(bridge -> bridge.peer.site == peer.site)
-        && self.equals(Collections.min(peer.contact.relays()))
-        && isFirstOfItsSite(peer);
-  }
-
-  private boolean isFirstOfItsSite(Peer peer) {
-    for (Peer other : table.usable()) {
-      if (other.site == peer.site && other.id.compareTo(peer.id) < 0) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /** True if pings to the member are heartbeats. */

@@ -176,9 +176,6 @@ final class FailureDetector {
       answers.add(objection);
     } else if (peer == null) {
       antiEntropy.pulls(from.id()).forEach(answers::add);
-    } else if (ping.nonce() == UNAWAITED && bridges.isLeftOut(peer)) {
-      // The keep-alive to its relay is its only regular packet.
-      answers.add(antiEntropy.checksum(peer));
     }
   }
 

@@ -42,7 +42,7 @@ public final class OlderMembers {
   /** True if the newest known record of a node says that it has no pair keys. */
   public boolean contains(NodeId node) {
     Peer peer = table.get(node);
-    return peer != null && !peer.contact.hasPairKeys();
+    return peer != null && !peer.contact.release().hasPairKeys();
   }
 
   /** True if a node that this one does not follow may use the mesh key for datagrams. */
@@ -54,7 +54,7 @@ public final class OlderMembers {
   public boolean usesMeshKey(NodeId node, PacketSource.Link link) {
     Peer peer = table.get(node);
     return peer != null
-        && !peer.contact.hasPairKeys()
+        && !peer.contact.release().hasPairKeys()
         && (peer.provedOlder || recordSuffices(link));
   }
 
@@ -79,7 +79,7 @@ public final class OlderMembers {
   public void onAccepted(PacketSource sender) {
     Peer peer = table.get(sender.id());
     if (peer != null && sender.link() == PacketSource.Link.STREAM) {
-      peer.provedOlder = !peer.contact.hasPairKeys();
+      peer.provedOlder = !peer.contact.release().hasPairKeys();
     }
   }
 
@@ -120,7 +120,8 @@ public final class OlderMembers {
 
   private boolean provesOlder(SignedRecord alive) {
     try {
-      return !RecordFormat.readAlive(alive.value()).hasPairKeys() && verifier.isGenuine(alive);
+      return !RecordFormat.readAlive(alive.value()).release().hasPairKeys()
+          && verifier.isGenuine(alive);
     } catch (IllegalArgumentException e) {
       return false;
     }

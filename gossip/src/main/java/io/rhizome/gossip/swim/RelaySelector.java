@@ -26,7 +26,6 @@ import java.util.function.Supplier;
  * <p>Relays are chosen one by one, by these criteria in order:
  *
  * <ol>
- *   <li>The member relays connections. An older release carries only gossip.
  *   <li>For all but the last relay: policy lets this node's data pass through the member.
  *   <li>No other relay is in its site, so that the loss of a site leaves a relay.
  *   <li>It is near. A current relay counts with half its round-trip time, to keep the list stable.
@@ -146,9 +145,6 @@ final class RelaySelector {
         candidates.add(peer);
       }
     }
-    if (candidates.stream().anyMatch(peer -> peer.contact.relaysConnections())) {
-      candidates.removeIf(peer -> !peer.contact.relaysConnections());
-    }
     List<Peer> chosen = new ArrayList<>();
     while (chosen.size() < Contact.MAX_RELAYS) {
       if (chosen.size() == MIN_RELAYS) {
@@ -196,9 +192,7 @@ final class RelaySelector {
 
   private long keepAliveNanos(NodeId relay) {
     Peer peer = table.get(relay);
-    return peer != null && peer.metered && peer.contact.relaysConnections()
-        ? METERED_KEEP_ALIVE_NANOS
-        : KEEP_ALIVE_NANOS;
+    return peer != null && peer.metered ? METERED_KEEP_ALIVE_NANOS : KEEP_ALIVE_NANOS;
   }
 
   /** Sends the next keep-alive to a relay at once, because its stream has ended. */

@@ -13,10 +13,8 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.MutableSwimCounters;
 import io.rhizome.gossip.swim.port.PacketSource;
 import io.rhizome.gossip.swim.port.RelayAdvice;
-import io.rhizome.gossip.swim.records.Contact;
 import io.rhizome.gossip.swim.records.OwnRecords;
 import io.rhizome.gossip.swim.spread.Dissemination;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -72,17 +70,6 @@ class RelaySelectorTest {
     advice = new RelayAdvice(true, Set.of(id(1), id(2), id(3)));
     selector.onTick(0);
     assertThat(selector.relays()).containsExactly(id(4), id(5), id(1));
-  }
-
-  @Test
-  void takesAnOlderReleaseOnlyIfThereIsNoOther() {
-    Peer old = meet(1, "a", 20);
-    old.contact = new Contact(old.contact.mesh(), old.contact.api(), "", List.of(), 1, 1);
-    selector.onTick(0);
-    assertThat(selector.relays()).containsExactly(id(1));
-    meet(2, "b", 90);
-    selector.onTick(SECOND);
-    assertThat(selector.relays()).containsExactly(id(2));
   }
 
   @Test

@@ -16,14 +16,12 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.MembershipView;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.PacketSource;
-import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnRecords;
@@ -34,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Runs node 0 with scripted packets from nodes 1, 2 and 3. */
@@ -105,54 +102,6 @@ class SwimTest {
     out.clear();
     hear(1, new Message.Ping(6, id(9)));
     assertThat(out.packets).isEmpty();
-  }
-
-  /** Puts node 3 and this node at sites of their own, and all others at the given ones. */
-  private void meterAllLinks(Function<NodeId, String> sites) {
-    swim.setLinks(
-        now,
-        new SiteLinks() {
-          @Override
-          public String siteOf(NodeId node) {
-            return node.equals(id(0)) || node.equals(id(3)) ? node.toString() : sites.apply(node);
-          }
-
-          @Override
-          public boolean isMetered(NodeId peer) {
-            return true;
-          }
-        });
-    // A root that nobody calls would make a call itself.
-    hear(3, new Message.Statement(own(3, 1).publishRelays(List.of(id(0)))));
-    hear(3, new Message.Summary(List.of(0)));
-  }
-
-  @Test
-  void answersOnlyOneMemberOfAnOlderSiteWithAChecksum() {
-    meterAllLinks(node -> "ship");
-    hear(1, new Message.Statement(Fixtures.olderAlive(1, one.publishRelays(List.of(id(0))))));
-    hear(2, new Message.Statement(Fixtures.olderAlive(2, two.publishRelays(List.of(id(0))))));
-    hear(1, new Message.Ping(0, id(0)));
-    hear(2, new Message.Ping(0, id(0)));
-
-    assertThat(List.of(1, 2)).flatMap(node -> out.to(node, Message.Summary.class)).hasSize(1);
-  }
-
-  @Test
-  void answersTheKeepAliveOfAnOlderMeteredSiteWithAChecksumUntilItCalls() {
-    meterAllLinks(NodeId::toString);
-    hear(1, new Message.Statement(Fixtures.olderAlive(1, one.publishRelays(List.of(id(0))))));
-    hear(2, new Message.Statement(two.publishRelays(List.of(id(0)))));
-    Message keepAlive = new Message.Ping(0, id(0));
-    hear(1, keepAlive);
-    hear(2, keepAlive);
-    assertThat(out.to(1, Message.Summary.class)).hasSize(1);
-    assertThat(out.to(2, Message.Summary.class)).isEmpty();
-
-    hear(1, out.to(1, Message.Summary.class).get(0));
-    out.clear();
-    hear(1, keepAlive);
-    assertThat(out.to(1, Message.Summary.class)).isEmpty();
   }
 
   @Test
@@ -521,7 +470,7 @@ class SwimTest {
         0,
         Reachability.DIRECT,
         Coordinate.ORIGIN,
-        new Relaying(true, List.of(), true));
+        new Relaying(List.of()));
   }
 
   private void meet(int... nodes) {

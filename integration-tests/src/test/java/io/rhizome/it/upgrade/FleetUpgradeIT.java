@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades a fleet that release 0.4 runs, with the documents that its guide gave. */
+/** Upgrades a fleet that the last release runs, with a {@code Site} for each ship. */
 @EnabledIfSystemProperty(
     named = "rhizome.nightly",
     matches = "true",
@@ -45,7 +45,7 @@ final class FleetUpgradeIT {
   void worksWhileItsReleasesAreMixedAndHealsAfterwards(@TempDir Path directory) throws Exception {
     WanBed.missing().ifPresent(Assumptions::abort);
     Path old =
-        new Release(checkout, Release.FOURTH).distribution().unpackInto(directory.resolve("old"));
+        new Release(checkout, Release.LAST).distribution().unpackInto(directory.resolve("old"));
     try (WanMesh mesh =
         WanMesh.create(
             checkout, bed -> List.of(bed.addSite("hq", WanLink.ofMillis(0)).addHost()))) {
@@ -67,7 +67,6 @@ final class FleetUpgradeIT {
     mesh.node(1).process().useLauncher(launcher);
     mesh.startAll();
     mesh.awaitMembers();
-    // In release 0.4, a ship may not learn of another ship's model for minutes.
     mesh.node(1).pushDigits();
     mesh.node(1)
         .tryToApply(

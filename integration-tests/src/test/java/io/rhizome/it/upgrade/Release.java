@@ -33,6 +33,11 @@ record Release(Checkout checkout, String commit) {
    */
   static final String FOURTH = "1813775";
 
+  /**
+   * The only release that runs beside the build. Its nodes run on the mesh of {@link #THIRD} too.
+   */
+  static final String LAST = ReleasedDistribution.LAST;
+
   private static final String STORED_ENGINE_URL = "http://127.0.0.1:25090";
 
   /** The size of the stored mesh, whose nodes are all at site a. */

@@ -9,7 +9,6 @@ import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
 import java.net.http.HttpClient;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,64 +18,55 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.function.Executable;
 
-/** Upgrades a mesh from each earlier release to the current build, one node at a time. */
+/** Upgrades a mesh from the last release to the current build, one node at a time. */
 @Order(1)
 final class RollingUpgradeIT {
-  private static final String NIGHTLY =
-      "takes minutes, and is not the last release: mvn -Pnightly verify";
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final int ITEMS = 400;
-  private static final String NUMBER =
-      "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[1]}]}";
-
-  /** The pipeline of the third release's stored mesh, with a webhook that answers. */
-  private static final String DOOR =
-      """
-      kind: Pipeline
-      name: door
-      spec:
-        site: a
-        source: {mqtt: "mqtt://127.0.0.1:26091", topic: door}
-        steps: [{model: digits}]
-        sinks: [{webhook: "%s", tokenSecret: hook}]
-      """;
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Checkout checkout = Checkout.find();
 
   @Test
-  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
-  void losesNothingFromTheFirstRelease() throws Throwable {
-    Release release = new Release(checkout, Release.FIRST);
-    byte[] number = NUMBER.getBytes(StandardCharsets.UTF_8);
-    try (LocalMesh mesh = release.storedMesh()) {
-      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).infer("slow", number)).isNotEmpty());
-    }
-  }
-
-  @Test
-  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
-  void losesNothingFromTheSecondRelease() throws Throwable {
-    Release release = new Release(checkout, Release.SECOND);
-    try (LocalMesh mesh = release.storedMesh();
+  void losesNothingFromTheLastRelease() throws Throwable {
+    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh();
         MockEngine engine = Release.startEngine(mesh)) {
-      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
+      mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+      upgrade(
+          new Release(checkout, Release.LAST),
+          mesh,
+          () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
       assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
+      StoredMeshIT.assertDeliversQueuedResults(mesh);
     }
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
-  void losesNothingFromTheThirdRelease() throws Throwable {
-    upgradeWithQueuedResults(new Release(checkout, Release.THIRD));
+  @EnabledIfSystemProperty(
+      named = "rhizome.nightly",
+      matches = "true",
+      disabledReason = "runs an unsupported release: mvn -Pnightly verify")
+  void anOlderNodeIsAProblemUntilItIsUpgraded() throws Exception {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 1)) {
+      mesh.useQuickJit();
+      mesh.startAll();
+      Path older =
+          new Release(checkout, Release.FOURTH)
+              .distribution()
+              .unpackInto(mesh.directory().resolve("older"));
+      mesh.join(older, mesh.token(1)).awaitReady(Duration.ofMinutes(2));
+      StoredMeshIT.awaitOutput(mesh, "status", "runs release 0.4 or older", "all nodes stopped");
+
+      mesh.node(2).kill();
+      mesh.node(2).useLauncher(checkout.launcher());
+      mesh.restart(2);
+      mesh.awaitMembers();
+      StoredMeshIT.await("the end of the problem")
+          .until(() -> !rest(mesh, 1).get("/admin/v1/problems").contains("node-outdated"));
+    }
   }
 
-  @Test
-  void losesNothingFromTheFourthRelease() throws Throwable {
-    upgradeWithQueuedResults(new Release(checkout, Release.FOURTH));
-  }
-
-  /** Such a node has no pair keys, and must prove that to each peer of a protected mesh. */
+  /** A new mesh is protected, which the stored one is not. */
   @Test
   @EnabledIfSystemProperty(
       named = "rhizome.nightly",
@@ -88,7 +78,7 @@ final class RollingUpgradeIT {
       mesh.startAll();
       mesh.pushDigits(2);
       Path earlier =
-          new Release(checkout, Release.FOURTH)
+          new Release(checkout, Release.LAST)
               .distribution()
               .unpackInto(mesh.directory().resolve("earlier"));
       mesh.join(earlier, mesh.token(1)).awaitReady(Duration.ofMinutes(2));
@@ -106,26 +96,6 @@ final class RollingUpgradeIT {
     mesh.awaitMembers();
     mesh.awaitHolder("digits", 2);
     assertThat(rest(mesh, i).infer("digits", Files.readAllBytes(checkout.seven()))).isNotEmpty();
-  }
-
-  private void upgradeWithQueuedResults(Release release) throws Throwable {
-    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh();
-        MockEngine engine = Release.startEngine(mesh);
-        WebhookReceiver hook = new WebhookReceiver()) {
-      mesh.nodes()
-          .forEach(node -> node.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN));
-      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
-      assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
-
-      Path door =
-          Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
-      mesh.operate(1, "apply", "-f", door.toString());
-      StoredMeshIT.await("the stored results")
-          .until(
-              () ->
-                  hook.results().stream().map(result -> result.path("id")).distinct().count()
-                      == 20);
-    }
   }
 
   /**

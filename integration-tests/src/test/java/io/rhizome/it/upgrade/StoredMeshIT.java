@@ -7,10 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.NodeProcess;
 import io.rhizome.it.engine.MockEngine;
+import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The data that earlier releases stored, opened by the present one. */
 final class StoredMeshIT {
@@ -28,10 +32,23 @@ final class StoredMeshIT {
   private static final String SECOND_API_KEY =
       "rzk1.2iqs7sl2fd5ebx4b.lS7Aei8M-y1T20yKf4-1hYmMysWWp8NE__pZaxC9o4U";
 
-  /** The resources that both stored meshes have. */
+  /** The resources that the first two stored meshes have. */
   private static final List<String> POLICY =
       List.of("Site/a", "Tenant/acme", "Model/prod", "Route/r1", "Placement/p1");
 
+  /** The pipeline of the third release's stored mesh, with a webhook that answers. */
+  private static final String DOOR =
+      """
+      kind: Pipeline
+      name: door
+      spec:
+        site: a
+        source: {mqtt: "mqtt://127.0.0.1:26091", topic: door}
+        steps: [{model: digits}]
+        sinks: [{webhook: "%s", tokenSecret: hook}]
+      """;
+
+  private static final String NIGHTLY = "takes a minute: mvn -Pnightly verify";
   private static final Duration LIMIT = Duration.ofMinutes(6);
   private static final int FINISHED_ITEMS = 50;
   private static final int PENDING_ITEMS = 4_000;
@@ -95,8 +112,81 @@ final class StoredMeshIT {
     }
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
+  void opensTheQueuedResultsOfTheThirdRelease() throws Exception {
+    try (LocalMesh mesh = new Release(Checkout.find(), Release.THIRD).storedMesh()) {
+      mesh.own(Release.startEngine(mesh));
+      assertOpensThirdMesh(mesh);
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
+  void opensWhatTheFourthReleaseWroteBeforeAllNodesStopped() throws Exception {
+    Checkout checkout = Checkout.find();
+    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh()) {
+      mesh.own(Release.startEngine(mesh));
+      Path fourth =
+          new Release(checkout, Release.FOURTH)
+              .distribution()
+              .unpackInto(mesh.directory().resolve("fourth"));
+      mesh.nodes().forEach(node -> node.useLauncher(fourth));
+      mesh.startAll();
+      mesh.awaitMembers();
+      RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
+      String item = Files.readString(checkout.seven()).replace("\n", "") + "\n";
+      await("job").until(() -> rest.submit("fourth", "digits", item.repeat(FINISHED_ITEMS)));
+      await("job").until(() -> rest.done("fourth") == FINISHED_ITEMS);
+      String key = mesh.operate(3, "key", "create", "fourth").out().strip();
+
+      for (NodeProcess node : mesh.nodes()) {
+        node.terminate();
+      }
+      for (NodeProcess node : mesh.nodes()) {
+        assertThat(node.awaitExit(LIMIT)).isZero();
+        node.useLauncher(checkout.launcher());
+      }
+      assertOpensThirdMesh(mesh);
+
+      byte[] seven = Files.readAllBytes(checkout.sevenImage());
+      await("key").until(() -> rest.infer("prod", seven, key).endsWith(":7"));
+      assertEachItemHasOneResult(rest, "fourth", FINISHED_ITEMS);
+    }
+  }
+
+  private static void assertOpensThirdMesh(LocalMesh mesh) throws Exception {
+    mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+    mesh.startAll();
+    mesh.awaitMembers();
+    RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
+    await("policy")
+        .until(
+            () ->
+                resources(mesh, 3)
+                    .containsAll(List.of("Tenant/acme", "Model/prod", "Pipeline/door")));
+    await("engine").until(() -> !rest.chat("talk").isEmpty());
+    await("job").until(() -> rest.done("done1") == FINISHED_ITEMS);
+    assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
+    assertDeliversQueuedResults(mesh);
+  }
+
+  /** Gives the pipeline of the third release's mesh a webhook, and awaits its stored results. */
+  static void assertDeliversQueuedResults(LocalMesh mesh) throws Exception {
+    try (WebhookReceiver hook = new WebhookReceiver()) {
+      Path door =
+          Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
+      mesh.operate(1, "apply", "-f", door.toString());
+      await("the stored results")
+          .until(
+              () ->
+                  hook.results().stream().map(result -> result.path("id")).distinct().count()
+                      == 20);
+    }
+  }
+
   /** Waits until a command at node 1 prints all of the words. */
-  private static void awaitOutput(LocalMesh mesh, String command, String... words) {
+  static void awaitOutput(LocalMesh mesh, String command, String... words) {
     await(command)
         .untilAsserted(
             () -> assertThat(mesh.tryToOperate(1, command.split(" ")).out()).contains(words));

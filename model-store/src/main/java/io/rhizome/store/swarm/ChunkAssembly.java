@@ -62,13 +62,13 @@ final class ChunkAssembly {
   }
 
   /** True if a peer can continue this chunk now. */
-  boolean canPassTo(Neighbour peer) {
-    return hasUnasked() && !(hasAsked() && (needsOneSender || peer.sendsWholeChunks()));
+  boolean canPass() {
+    return hasUnasked() && !(hasAsked() && needsOneSender);
   }
 
   /** Lets a peer continue this chunk, or begin it anew if it must send all of it. */
   void passTo(Neighbour peer) {
-    if (peer.sendsWholeChunks() || (needsOneSender && !Objects.equals(sender, peer.id()))) {
+    if (needsOneSender && !Objects.equals(sender, peer.id())) {
       restart();
     }
   }

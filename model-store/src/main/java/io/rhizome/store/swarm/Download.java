@@ -242,7 +242,7 @@ public final class Download {
       Neighbour sender = peers.get(assembly.lastSender());
       if (sender != null) {
         sender.refusals = 0;
-        sender.timesOverdue = 0;
+        sender.overdue = false;
       }
       overdue.onChunk(nowNanos, length(chunk));
       begun.remove(chunk);
@@ -355,7 +355,7 @@ public final class Download {
     // A path that has not been measured gets its chance before the fastest. Overdue peers come
     // last, or they would pass a chunk among themselves.
     serving.sort(
-        Comparator.comparing((Neighbour peer) -> peer.timesOverdue > 0)
+        Comparator.comparing((Neighbour peer) -> peer.overdue)
             .thenComparingLong(peer -> peer.path.window.nanosFor(Chunker.MAX_BYTES)));
     boolean began = true;
     while (began) {
@@ -396,19 +396,13 @@ public final class Download {
   }
 
   private int rangeBytes(Neighbour peer) {
-    if (peer.sendsWholeChunks()) {
-      return Chunker.MAX_BYTES;
-    }
     long bytes = Math.min(peer.path.window.rangeBytes(), cap.burstBytes());
     return (int) Math.max(1, bytes / PartialFile.BLOCK_BYTES) * PartialFile.BLOCK_BYTES;
   }
 
   private boolean hasRoom(long nowNanos, Neighbour peer) {
     DelayWindow window = peer.path.window;
-    // Unless a whole chunk takes long, a second one must be in flight to fill the round trip.
-    boolean second =
-        peer.sendsWholeChunks() && peer.openAsks == 1 && window.rate() > Chunker.MIN_BYTES;
-    if ((window.room() <= 0 && !second)
+    if (window.room() <= 0
         || peer.openAsks >= MAX_PEER_ASKS
         || bytesInFlight >= (requestsWait ? Chunker.TARGET_BYTES : config.maxBytesInFlight())
         || (peer.requestsWait && window.inFlight() >= Chunker.TARGET_BYTES)) {
@@ -432,7 +426,7 @@ public final class Download {
     BitSet wanted = (BitSet) peer.have.clone();
     wanted.and(missing);
     for (ChunkAssembly assembly : begun.values()) {
-      if (!assembly.canPassTo(peer)) {
+      if (!assembly.canPass()) {
         wanted.clear(assembly.chunk);
       }
     }
@@ -476,7 +470,7 @@ public final class Download {
 
   private static boolean isMuchFaster(Neighbour peer, Neighbour other) {
     double rate = other.path.window.rate();
-    return !peer.sendsWholeChunks() && rate > 0 && peer.path.window.rate() > 2 * rate;
+    return rate > 0 && peer.path.window.rate() > 2 * rate;
   }
 
   /** Takes the rest of a slower path's chunk, if the peer may send it. Returns the chunk or -1. */

@@ -51,7 +51,6 @@ final class Neighbour {
   /** True if the membership lists it, and false if only other peers do. */
   boolean listed;
 
-  boolean wholeChunks;
   BitSet have = new BitSet();
   BitSet fetching = new BitSet();
   BitSet exported = new BitSet();
@@ -67,8 +66,8 @@ final class Neighbour {
   int failures;
   int refusals;
 
-  /** The number of times that it was {@linkplain OverduePeers overdue} since its last chunk. */
-  int timesOverdue;
+  /** True if it has been {@linkplain OverduePeers overdue} since its last chunk. */
+  boolean overdue;
 
   long overdueAt;
   long restUntil;
@@ -112,10 +111,6 @@ final class Neighbour {
     return openAsks > 0 || (path.turn != null && path.turn.peer().equals(this));
   }
 
-  boolean sendsWholeChunks() {
-    return wholeChunks;
-  }
-
   /** True if it serves the chunks in {@link #have}. */
   boolean serves() {
     return state == State.FETCHING || state == State.COMPLETE || state == State.IDLE;
@@ -123,7 +118,7 @@ final class Neighbour {
 
   /** True if a chunk that it has need not be fetched from a worse place. */
   boolean isReliable() {
-    return serves() && failures < UNRELIABLE_FAILURES && timesOverdue == 0;
+    return serves() && failures < UNRELIABLE_FAILURES && !overdue;
   }
 
   /** True if it takes one of the limited places among the peers that this node talks to. */

@@ -157,11 +157,10 @@ final class Neighbourhood {
 
   void onOffer(long nowNanos, Neighbour peer, Offer offer) {
     peer.unansweredTells = 0;
-    peer.wholeChunks = offer.kind() == Offer.Kind.WHOLE_CHUNKS;
     peer.exported = offer.exported();
     if (offer.kind() == Offer.Kind.FETCHING) {
       setFetching(nowNanos, peer, offer.holdings());
-    } else if (offer.kind() == Offer.Kind.COMPLETE || (peer.wholeChunks && peer.peer.holder())) {
+    } else if (offer.kind() == Offer.Kind.COMPLETE) {
       peer.state = State.COMPLETE;
       peer.have.set(0, chunks);
       peer.fetching = new BitSet();
@@ -253,11 +252,9 @@ final class Neighbourhood {
       case LOST -> restNanos(peer.unansweredTells);
       case FETCHING -> peer.toldChange == change ? heartbeat : pauseNanos(peer);
       case COMPLETE ->
-          peer.wholeChunks
-              ? Long.MAX_VALUE
-              : peer.atOrigin && peer.openAsks > 0 && hasRelayingSite()
-                  ? pauseNanos(peer)
-                  : HEARTBEAT_NANOS;
+          peer.atOrigin && peer.openAsks > 0 && hasRelayingSite()
+              ? pauseNanos(peer)
+              : HEARTBEAT_NANOS;
     };
   }
 

@@ -21,11 +21,7 @@ public record Offer(Kind kind, Holdings holdings, BitSet exported, List<SwarmPee
     /** The peer has the whole file. */
     COMPLETE,
     /** The peer has the whole file, but serves enough nodes of other sites already. */
-    BUSY,
-    /**
-     * The peer runs release 0.2, which serves only whole chunks of the models that it advertises.
-     */
-    WHOLE_CHUNKS
+    BUSY
   }
 
   /** An answer without chunks or peers. */

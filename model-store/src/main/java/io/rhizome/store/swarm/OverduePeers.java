@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store.swarm;
 
-import io.rhizome.gossip.Backoff;
 import io.rhizome.store.ChunkIndex;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -14,8 +13,7 @@ import java.util.List;
  * <p>Only a verified chunk is proof. If none arrives, a peer that this node waits for is overdue
  * after the stall time plus twice the time that an honest node needs for a chunk at worst. With a
  * chunk of 1 MB, that is 35 s at 20 Mbit/s and about five minutes at 64 kbit/s. The download stops
- * counting on such a peer until it delivers a chunk. A peer of release 0.2 has to begin its chunk
- * anew, so its time doubles whenever it is overdue.
+ * counting on such a peer until it delivers a chunk.
  *
  * <p>A node of the site could still set the pace, with one chunk just before each limit. So the
  * time for which the site keeps this node from the uplink adds up, and a chunk takes only its own
@@ -26,9 +24,6 @@ final class OverduePeers {
 
   /** The rate that is assumed if no path is known: 64 kbit/s. */
   private static final double THIN_BYTES_PER_SECOND = 8_000;
-
-  /** The multiple of its usual time that a peer gets after it was overdue. */
-  private static final Backoff TIME_FACTOR = new Backoff(1, 64);
 
   private final ChunkIndex index;
   private final Neighbourhood peers;
@@ -79,7 +74,7 @@ final class OverduePeers {
         waited = Math.max(waited, heldNanos);
       }
       if (waited >= stallNanos(peer) && waited >= allowedNanos(peer, missing)) {
-        peer.timesOverdue++;
+        peer.overdue = true;
         peer.overdueAt = nowNanos;
         overdue.add(peer);
       }
@@ -128,8 +123,7 @@ final class OverduePeers {
             .min()
             .orElse(Double.POSITIVE_INFINITY);
     double maxPrice = peer.inSite ? Double.POSITIVE_INFINITY : peer.peer.price();
-    double nanos = stallNanos(peer) + transferNanos(shortestBytes, maxPrice);
-    return peer.sendsWholeChunks() ? nanos * TIME_FACTOR.after(peer.timesOverdue) : nanos;
+    return stallNanos(peer) + transferNanos(shortestBytes, maxPrice);
   }
 
   /** The allowance of a chunk: twice the time that an honest node needs for it at worst. */

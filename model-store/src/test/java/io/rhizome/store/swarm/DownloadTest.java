@@ -82,15 +82,6 @@ class DownloadTest {
   }
 
   @Test
-  void asksRelease02ForWholeChunks() {
-    onDisk.begunBytes().put(0, BLOCK);
-    answer = Offer.Kind.WHOLE_CHUNKS;
-    start(3, 100 * BLOCK, one);
-
-    assertThat(open).singleElement().returns(0, Ask::offset).returns(100 * BLOCK, Ask::length);
-  }
-
-  @Test
   void failsWithAReasonIfTheOnlyPeerSendsWrongBytes() {
     matches = false;
     start(1, 2 * BLOCK, one);
@@ -147,8 +138,7 @@ class DownloadTest {
 
   @Test
   void doesNotTimeOutAnAnswerThatKeepsArriving() {
-    answer = Offer.Kind.WHOLE_CHUNKS;
-    start(1, 100 * BLOCK, one);
+    start(1, BLOCK, one);
     Ask slow = open.get(0);
 
     for (int i = 0; i < 10; i++) {

@@ -133,8 +133,7 @@ final class PolicyWiring {
     excerpts =
         new FleetExcerpts(
             new FleetExcerpts.Rules(PolicyWiring::findLeaves, WaveSites::findEnds),
-            () -> store().status().voters(),
-            cluster.membership);
+            () -> store().status().voters());
     strangers = new AddressCalls(cluster.loops, cluster.tls.clientOfStrangers(), cluster.tunnels);
     votingRights = new VotingRights(cluster.enrolled::current, epochs::current);
     voters = new GrpcVoterTransport(cluster.channels, votingRights::accepts);

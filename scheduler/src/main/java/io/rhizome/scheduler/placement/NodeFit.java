@@ -58,7 +58,7 @@ final class NodeFit {
     if (version.has(node, Replica.State::takesMemory)) {
       return Obstacle.HAS_COPY;
     }
-    if (!node.node.reporting() || (rule.protects() && !node.resources().keepsStandbys())) {
+    if (!node.node.reporting()) {
       return Obstacle.NOT_REPORTING;
     }
     if (rule.protects() && version.isDeclined(node)) {

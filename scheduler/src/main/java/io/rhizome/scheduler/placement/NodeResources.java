@@ -12,7 +12,6 @@ import java.util.List;
  * @param freeSlots the number of further model versions that its store takes
  * @param watts its power draw now; 0 if unknown
  * @param wattsPerCopy the draw that another busy copy adds; 0 if unknown
- * @param keepsStandbys false for release 0.2, which ignores rules that only protect
  */
 public record NodeResources(
     int cores,
@@ -23,38 +22,13 @@ public record NodeResources(
     int freeSlots,
     List<String> engines,
     double watts,
-    double wattsPerCopy,
-    boolean keepsStandbys) {
+    double wattsPerCopy) {
   /** The resources of a node that does not report. */
   public static final NodeResources NONE = new NodeResources(1, 0, 0, 0, 0, 0, List.of(), 0, 0);
 
   public NodeResources {
     cores = Math.max(1, cores);
     engines = List.copyOf(engines);
-  }
-
-  /** The resources of a node of this release. */
-  public NodeResources(
-      int cores,
-      long freeMemoryBytes,
-      long evictableBytes,
-      long freeGpuBytes,
-      long freeDiskBytes,
-      int freeSlots,
-      List<String> engines,
-      double watts,
-      double wattsPerCopy) {
-    this(
-        cores,
-        freeMemoryBytes,
-        evictableBytes,
-        freeGpuBytes,
-        freeDiskBytes,
-        freeSlots,
-        engines,
-        watts,
-        wattsPerCopy,
-        true);
   }
 
   /** The resources that are left after a move that adds a copy. */
@@ -70,7 +44,6 @@ public record NodeResources(
         freeSlots - (hasFiles ? 0 : 1),
         engines,
         watts,
-        wattsPerCopy,
-        keepsStandbys);
+        wattsPerCopy);
   }
 }

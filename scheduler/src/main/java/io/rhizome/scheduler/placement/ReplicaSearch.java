@@ -258,7 +258,7 @@ final class ReplicaSearch {
           && holders.stream()
               .filter(holder -> !next.contains(holder))
               .allMatch(displaced -> maySurge && choice.rank(displaced) > choice.rank(node))) {
-        moves.add(reserve(node, byRule(node, Reason.DEMAND)));
+        moves.add(reserve(node, Reason.RULE));
         adopt(next, Reason.ABOVE_MAXIMUM);
         steps++;
       }
@@ -272,16 +272,9 @@ final class ReplicaSearch {
           && !choice.nodes().contains(node)
           && version.isMovable(node)
           && canSpare(node, rest)) {
-        adopt(rest, byRule(node, Reason.SURPLUS));
+        adopt(rest, Reason.RULE);
       }
     }
-  }
-
-  /**
-   * Nodes of release 0.2 keep no standbys, and refuse a move with a reason that they do not know.
-   */
-  private static Reason byRule(NodeLedger node, Reason forOldNodes) {
-    return node.resources().keepsStandbys() ? Reason.RULE : forOldNodes;
   }
 
   private boolean widenSpread(List<Move> moves) {

@@ -75,8 +75,7 @@ public final class SwarmMember {
     /** Gets no answer from other sites. */
     CUT_OFF,
     /** Sends a few bytes of each answer every second, and never the last. */
-    TRICKLES,
-    RELEASE_0_2
+    TRICKLES
   }
 
   /** The nodes and links around a member. */
@@ -266,9 +265,7 @@ public final class SwarmMember {
 
   private Offer offer(SwarmPeer asker, Tell tell) {
     Download own = download;
-    if (conduct == Conduct.RELEASE_0_2) {
-      return Offer.of(Offer.Kind.WHOLE_CHUNKS);
-    } else if (conduct == Conduct.CLAIMS_TO_FETCH || conduct == Conduct.RENEWS_CLAIMS) {
+    if (conduct == Conduct.CLAIMS_TO_FETCH || conduct == Conduct.RENEWS_CLAIMS) {
       BitSet all = new BitSet();
       all.set(0, index.chunks().size());
       all.clear(0, conduct == Conduct.RENEWS_CLAIMS ? (int) (time.nowNanos() / (25 * SECOND)) : 0);
@@ -285,11 +282,6 @@ public final class SwarmMember {
 
   private void serve(SwarmMember asker, Download of, Ask ask) {
     require(have.get(ask.chunk()), "a node is asked only for chunks that it has");
-    if (conduct == Conduct.RELEASE_0_2) {
-      require(
-          ask.length() == index.chunks().get(ask.chunk()).length(),
-          "release 0.2 is asked only for whole chunks");
-    }
     if (conduct == Conduct.SILENT) {
       return;
     }
@@ -301,7 +293,7 @@ public final class SwarmMember {
       audience.onSending(describe(asker), ask.chunk());
     }
     servedBytes += ask.length();
-    long answeredAt = conduct == Conduct.RELEASE_0_2 ? 0 : time.nowNanos();
+    long answeredAt = time.nowNanos();
     send(asker, ask.length(), () -> asker.receive(this, of, ask, answeredAt));
   }
 

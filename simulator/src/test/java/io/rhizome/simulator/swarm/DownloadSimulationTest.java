@@ -326,18 +326,6 @@ class DownloadSimulationTest {
   }
 
   @Test
-  void fetchesWholeChunksFromRelease02AndSharesThem() {
-    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
-    swarm.holder(a).conduct = Conduct.RELEASE_0_2;
-    List<SwarmMember> fetchers = fetch(swarm, c, c);
-
-    assertThat(swarm.finish()).isLessThan(1.3 * lineSeconds(swarm, a));
-
-    assertThat(fetchers).allMatch(node -> node.complete);
-    assertThat(swarm.copies(c.in)).isLessThan(1.15);
-  }
-
-  @Test
   void obeysTheRateLimit() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 10);
     swarm.holder(a);

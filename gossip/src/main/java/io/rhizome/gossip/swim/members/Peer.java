@@ -107,7 +107,7 @@ public final class Peer {
 
   /** Stores an alive record with a higher incarnation. */
   void setAlive(SignedRecord record, Contact newContact) {
-    provedOlder &= !newContact.hasPairKeys();
+    provedOlder &= !newContact.release().hasPairKeys();
     alive = record;
     leave = null;
     incarnation = record.version();
@@ -174,7 +174,8 @@ public final class Peer {
               rttNanos,
               reachability,
               coordinate,
-              interner.intern(contact.relaying()));
+              interner.intern(contact.relaying()),
+              contact.release());
       shown = last;
     }
     return last;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A node of a <em>leaf</em> site follows only its own site and the <em>core</em>: the members
  * whose sites are no leaves. A core node follows all, and shares only that part with a leaf. Both
  * ends derive this from what both see, so they need not negotiate it. A leaf follows all members
- * while it has no usable core member, or while a member of its part runs an earlier release.
+ * while it has no usable core member.
  */
 public final class SiteMap {
   private final NodeId self;
@@ -129,17 +129,12 @@ public final class SiteMap {
   /** True if this node does not follow the members of other leaves now. */
   boolean ignoresLeaves() {
     return isLeaf()
-        && knowLeaves(followed)
         && followed.stream().anyMatch(peer -> peer.site != null && peer.status.usable());
   }
 
   /** True if this node and a member share only the core and the leaf that one of them is at. */
   public boolean sharesPart(Peer peer) {
-    return peer.site != null
-        && peer.leaf != isLeaf()
-        && peer.contact.knowsLeaves()
-        && knowLeaves(followed)
-        && (!peer.leaf || knowLeaves(groupOf(peer)));
+    return peer.site != null && peer.leaf != isLeaf();
   }
 
   /** Returns the members of the {@linkplain #sharesPart shared part}, in the order of their ids. */
@@ -147,15 +142,6 @@ public final class SiteMap {
     return Stream.concat(followed.stream(), peer.leaf ? groupOf(peer).stream() : Stream.empty())
         .sorted((one, other) -> Long.compareUnsigned(one.prefix, other.prefix))
         .toList();
-  }
-
-  private static boolean knowLeaves(Set<Peer> peers) {
-    for (Peer peer : peers) {
-      if (peer.status.usable() && !peer.contact.knowsLeaves()) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /** True if any member has been across a metered link, even one that is forgotten by now. */

@@ -4,6 +4,7 @@ package io.rhizome.gossip.swim.records;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Relaying;
 import java.util.List;
 
@@ -27,15 +28,6 @@ public record Contact(
     int protocolMax) {
   public static final int MAX_RELAYS = 3;
 
-  /** The first protocol whose members relay connections as well as gossip. */
-  static final int RELAYING_PROTOCOL = 2;
-
-  /** The first protocol whose members keep leaves apart. */
-  static final int LEAF_PROTOCOL = 3;
-
-  /** The first protocol whose members seal their packets with a key for each pair. */
-  static final int PAIR_KEY_PROTOCOL = 4;
-
   public Contact {
     relays = List.copyOf(relays);
     if (relays.size() > MAX_RELAYS) {
@@ -47,19 +39,11 @@ public record Contact(
     }
   }
 
-  public boolean relaysConnections() {
-    return protocolMax >= RELAYING_PROTOCOL;
-  }
-
-  public boolean knowsLeaves() {
-    return protocolMax >= LEAF_PROTOCOL;
-  }
-
-  public boolean hasPairKeys() {
-    return protocolMax >= PAIR_KEY_PROTOCOL;
+  public PeerRelease release() {
+    return PeerRelease.ofProtocol(protocolMax);
   }
 
   public Relaying relaying() {
-    return new Relaying(relaysConnections(), relays, knowsLeaves());
+    return new Relaying(relays);
   }
 }

@@ -6,6 +6,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.Coordinate;
@@ -92,12 +93,7 @@ public final class OwnRecords {
 
   Contact contact() {
     return new Contact(
-        state.mesh(),
-        state.api(),
-        state.cell(),
-        relays,
-        OLDEST_PROTOCOL,
-        Contact.PAIR_KEY_PROTOCOL);
+        state.mesh(), state.api(), state.cell(), relays, OLDEST_PROTOCOL, PeerRelease.PROTOCOL);
   }
 
   /** The site of this node; empty if it has none. */

@@ -91,9 +91,7 @@ public interface PolicySource {
     return follow(voter, after, listener);
   }
 
-  /**
-   * Reads one resource. Fails with {@link UnsupportedOperationException} if the voter only streams.
-   */
+  /** Reads one resource. Only a source that sends excerpts needs this. */
   default CompletionStage<Optional<Resource>> get(NodeId voter, ResourceKey key) {
     return CompletableFuture.failedFuture(new UnsupportedOperationException());
   }

@@ -92,11 +92,7 @@ final class WithheldPolicy {
     return source
         .get(voter, key)
         .thenApply(found -> excerpt.with(key, found.orElse(null)))
-        .exceptionallyCompose(
-            failure ->
-                PolicyException.cause(failure) instanceof UnsupportedOperationException
-                    ? whole(List.of(voter), excerpt.version()).thenApply(PolicyImage::snapshot)
-                    : noVoter());
+        .exceptionallyCompose(failure -> noVoter());
   }
 
   private static <T> CompletionStage<T> noVoter() {

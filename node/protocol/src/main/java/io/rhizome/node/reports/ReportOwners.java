@@ -40,15 +40,13 @@ public final class ReportOwners {
   /**
    * The sites of a fleet.
    *
-   * @param agreed false while nodes of release 0.4 choose owners without regard to these tests
    * @param priced tests whether a site lies behind a price or a cap
    * @param leaf tests whether a site is one of many priced ones, which do not follow each other
    * @param narrow tests whether a node lacks a right that another node of its site has. Such a node
    *     gets no samples for drift from the other, so it is the last to own the site.
    */
-  public record Fleet(
-      boolean agreed, Predicate<String> priced, Predicate<String> leaf, Predicate<NodeId> narrow) {
-    static final Fleet NONE = new Fleet(false, site -> false, site -> false, node -> false);
+  public record Fleet(Predicate<String> priced, Predicate<String> leaf, Predicate<NodeId> narrow) {
+    static final Fleet NONE = new Fleet(site -> false, site -> false, node -> false);
   }
 
   private static final int OWNERS = 2;
@@ -71,7 +69,7 @@ public final class ReportOwners {
   private final Fleet fleet;
   private final List<ReportingNode> wellConnected;
 
-  /** Creates the owners of one view by the rules of release 0.4. */
+  /** Creates the owners of one view of a mesh without priced sites or limited nodes. */
   public ReportOwners(Collection<ReportingNode> admitted, BiPredicate<String, String> metered) {
     this(admitted, metered, Fleet.NONE);
   }
@@ -88,11 +86,7 @@ public final class ReportOwners {
     wellConnected =
         admitted.stream()
             .filter(
-                node ->
-                    fleet.agreed()
-                        && node.answers()
-                        && !node.dialsOutOnly()
-                        && !fleet.priced().test(node.site()))
+                node -> node.present() && !node.dialsOutOnly() && !fleet.priced().test(node.site()))
             .toList();
     for (ReportingNode node : admitted) {
       nodes.put(node.id(), node);
@@ -176,7 +170,7 @@ public final class ReportOwners {
   }
 
   private int rankOf(ReportingNode node) {
-    return fleet.agreed() && fleet.priced().test(node.site()) ? 2 : node.dialsOutOnly() ? 1 : 0;
+    return fleet.priced().test(node.site()) ? 2 : node.dialsOutOnly() ? 1 : 0;
   }
 
   /** The owners of a site, the first one first; fewer than two if fewer nodes answer. */
@@ -205,7 +199,7 @@ public final class ReportOwners {
   /** The nodes of a site that answer, in the order in which they become its owners. */
   public List<ReportingNode> siteOrder(String site) {
     Comparator<ReportingNode> narrowLast =
-        Comparator.comparing(node -> fleet.agreed() && fleet.narrow().test(node.id()));
+        Comparator.comparing(node -> fleet.narrow().test(node.id()));
     return siteOrders.computeIfAbsent(
         site,
         same -> answering(site).sorted(narrowLast.thenComparing(byHash("site " + site))).toList());
@@ -233,7 +227,7 @@ public final class ReportOwners {
       boolean enough = wellConnected.stream().filter(isOutside).limit(OWNERS).count() == OWNERS;
       (enough ? wellConnected.stream() : sites.keySet().stream().flatMap(this::answering))
           .filter(isOutside)
-          .filter(node -> !fleet.agreed() || !isLeaf(node.site()))
+          .filter(node -> !isLeaf(node.site()))
           .sorted(bySuitability().thenComparing(byHash("outside " + region)))
           .limit(Math.max(1, OWNERS - keepers.size()))
           .forEach(keepers::add);
@@ -279,14 +273,14 @@ public final class ReportOwners {
         site,
         same ->
             sites.keySet().stream()
-                .filter(other -> !fleet.agreed() || !isLeaf(other))
-                .limit(fleet.agreed() ? MAX_COUNTED_SITES : sites.size())
+                .filter(other -> !isLeaf(other))
+                .limit(MAX_COUNTED_SITES)
                 .filter(other -> isMetered(site, other))
                 .count());
   }
 
   private Stream<ReportingNode> answering(String site) {
-    return nodesAt(site).stream().filter(ReportingNode::answers);
+    return nodesAt(site).stream().filter(ReportingNode::present);
   }
 
   private static Comparator<ReportingNode> byHash(String scope) {

@@ -9,19 +9,7 @@ import io.rhizome.gossip.NodeId;
  * @param site empty for a node without a site; all such nodes form one site
  * @param region empty for a site without a region; all such sites form one region
  * @param present true if gossip counts the node as alive or suspect
- * @param reports false for a node of release 0.2, which neither sends nor keeps reports
  * @param dialsOutOnly true if other sites reach the node only through a relay
  */
 public record ReportingNode(
-    NodeId id,
-    String name,
-    String site,
-    String region,
-    boolean present,
-    boolean reports,
-    boolean dialsOutOnly) {
-  /** True if the node can be asked for reports now. */
-  public boolean answers() {
-    return present && reports;
-  }
-}
+    NodeId id, String name, String site, String region, boolean present, boolean dialsOutOnly) {}

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** An office of three nodes in the region land, and ships of two in the region sea. */
 class FleetOwnersTest {
-  private static ReportOwners view(int ships, boolean agreed, boolean officeUp) {
+  private static ReportOwners view(int ships, boolean officeUp) {
     List<ReportingNode> nodes = new ArrayList<>();
     for (int i = 0; i < 3 + 2 * ships; i++) {
       boolean office = i < 3;
@@ -22,42 +22,35 @@ class FleetOwnersTest {
               office ? "hq" : "ship-" + (i - 3) / 2,
               office ? "land" : "sea",
               officeUp || !office,
-              true,
               !office));
     }
     return new ReportOwners(
         nodes,
         (site, other) -> true,
         new ReportOwners.Fleet(
-            agreed, site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false));
+            site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false));
   }
 
   @Test
   void theOfficeSumsTheShipsAndAShipThatSeesOnlyItselfAgrees() {
-    ReportOwners all = view(2_000, true, true);
+    ReportOwners all = view(2_000, true);
 
     assertThat(all.keepersOf("sea")).extracting(ReportingNode::site).containsExactly("hq", "hq");
-    assertThat(view(1, true, true).keepersOf("sea")).isEqualTo(all.keepersOf("sea"));
+    assertThat(view(1, true).keepersOf("sea")).isEqualTo(all.keepersOf("sea"));
     assertThat(all.regionsHelpedBy(all.ofRegion("sea").get(1), 2)).containsExactly("sea");
     assertThat(all.regionsHelpedBy(all.regionOrder("sea").get(2), 2)).isEmpty();
   }
 
   @Test
-  void noShipKeepsTheOfficesHistoryUnlessRelease04ExpectsOneTo() {
-    assertThat(view(1, true, true).keepersOf("land"))
+  void noShipKeepsTheOfficesHistory() {
+    assertThat(view(1, true).keepersOf("land"))
         .extracting(ReportingNode::site)
         .containsExactly("hq", "hq");
-    assertThat(view(1, true, false).keepersOf("land")).isEmpty();
-    assertThat(view(4, false, true).keepersOf("land")).anyMatch(ReportingNode::dialsOutOnly);
+    assertThat(view(1, false).keepersOf("land")).isEmpty();
   }
 
   @Test
-  void shipsSumThemselvesWithoutAnOfficeOrBesideRelease04() {
-    assertThat(view(4, true, false).ofRegion("sea"))
-        .hasSize(2)
-        .allMatch(ReportingNode::dialsOutOnly);
-    assertThat(view(4, false, true).ofRegion("sea"))
-        .hasSize(2)
-        .allMatch(ReportingNode::dialsOutOnly);
+  void shipsSumThemselvesWithoutAnOffice() {
+    assertThat(view(4, false).ofRegion("sea")).hasSize(2).allMatch(ReportingNode::dialsOutOnly);
   }
 }

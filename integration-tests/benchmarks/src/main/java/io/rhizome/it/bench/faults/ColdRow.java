@@ -69,7 +69,7 @@ final class ColdRow implements MeshRow<ColdRow.Nodes> {
         at once. Its capacity is the best of %d runs of %d s with %d closed-loop clients. It then starts
         %d times. From `ready:` on, Poisson arrivals at %.1f of the capacity follow for %d s.
         share: complete answers within %d s / all requests, in the worst start.
-        ready_ratio: the median time until `ready:` / that of release 0.4 (%s), started in turns.
+        ready_ratio: the median time until `ready:` / that of the last release (%s), started in turns.
         """
         .formatted(
             TOKENS,

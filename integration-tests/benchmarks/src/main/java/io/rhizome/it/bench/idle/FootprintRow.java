@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Compares an idle mesh with one of release 0.4, which runs at the same time. */
+/** Compares an idle mesh with one of the last release, which runs at the same time. */
 final class FootprintRow implements IdleRow {
   @Override
   public String name() {

@@ -30,7 +30,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row installs the build afresh, and some also release 0.4 (%s). Nobody runs
+        Each row installs the build afresh, and some also the last release (%s). Nobody runs
         `prepare`, and all flags and policies have their defaults. The model is digits.onnx.
         Except in `start`, nodes start once the class archive that `init` began is complete.
         A node's figures include its child processes. Memory is VmRSS at the end of a watch. CPU

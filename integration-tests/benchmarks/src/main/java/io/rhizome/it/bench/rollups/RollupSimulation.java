@@ -81,9 +81,7 @@ public final class RollupSimulation {
       random.nextBytes(id);
       String name = site + "-" + (known + i);
       names.put(NodeId.of(id), name);
-      boot(
-          new ReportingNode(NodeId.of(id), name, site, region, true, true, false),
-          new MemoryDisk());
+      boot(new ReportingNode(NodeId.of(id), name, site, region, true, false), new MemoryDisk());
     }
     updateViews();
   }
@@ -187,8 +185,7 @@ public final class RollupSimulation {
 
   private ReportingNode seenFrom(String side, ReportingNode node) {
     boolean present = !stopped.contains(node.name()) && sideOf(node).equals(side);
-    return new ReportingNode(
-        node.id(), node.name(), node.site(), node.region(), present, true, false);
+    return new ReportingNode(node.id(), node.name(), node.site(), node.region(), present, false);
   }
 
   private String sideOf(ReportingNode node) {

@@ -142,13 +142,7 @@ final class SiteOutageRow implements TelemetryRow {
     for (WanNode node : sites.nodes()) {
       nodes.put(
           new ReportingNode(
-              node.process().key().id(),
-              node.name(),
-              node.host().site().name(),
-              "eu",
-              true,
-              true,
-              false),
+              node.process().key().id(), node.name(), node.host().site().name(), "eu", true, false),
           node);
     }
     List<WanNode> order =

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -27,7 +25,6 @@ import java.util.stream.Stream;
 /** Empties the sink queues of a node that retires. Each step can be repeated. */
 final class QueueRetirement {
   private static final long POLL_MILLIS = 500;
-  private static final Duration SURVEY_LIMIT = Duration.ofSeconds(30);
 
   /** Results that cannot move get this many polls without progress to reach their sinks. */
   private static final int IDLE_POLLS = 16;
@@ -89,38 +86,14 @@ final class QueueRetirement {
   }
 
   private Backlogs handOver(NodeClient client) throws IOException {
-    try {
-      Backlogs left =
-          client
-              .pipelinesWithProof(policy.node.operator.load())
-              .handOver(HandOverRequest.getDefaultInstance());
-      for (String pipeline : left.getStrandedPipelinesList()) {
-        printOnce("warning: no other node that is up may run pipeline " + pipeline);
-      }
-      return left;
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      return askEarlierRelease();
+    Backlogs left =
+        client
+            .pipelinesWithProof(policy.node.operator.load())
+            .handOver(HandOverRequest.getDefaultInstance());
+    for (String pipeline : left.getStrandedPipelinesList()) {
+      printOnce("warning: no other node that is up may run pipeline " + pipeline);
     }
-  }
-
-  /** A node of release 0.3 can only deliver its results, and keeps reading its sources. */
-  private Backlogs askEarlierRelease() throws IOException {
-    try (PolicyView view = policy.openExcerpt()) {
-      for (String pipeline : pipelinesWithSinks(view, node)) {
-        printOnce(
-            "warning: %s runs an earlier release, and may read the source of pipeline %s until you stop it"
-                .formatted(NodeChoice.name(node), pipeline));
-      }
-      Backlogs found = view.backlogs(node.getNodeId(), SURVEY_LIMIT);
-      Backlogs.Builder left = found.toBuilder().clearBacklogs();
-      for (Backlog backlog : onNode(found, node)) {
-        left.addBacklogs(backlog.toBuilder().setObstacle("it runs an earlier release; upgrade it"));
-      }
-      return left.build();
-    }
+    return left;
   }
 
   /** Lets the node run pipelines again. If the call fails, it does so after a minute. */

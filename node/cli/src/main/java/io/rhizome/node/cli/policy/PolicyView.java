@@ -13,7 +13,6 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
-import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.Change;
@@ -32,9 +31,7 @@ import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListNodesRequest;
-import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.ProposeRequest;
@@ -50,7 +47,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /** A snapshot of policy read from one node. Proposes operator-signed changes based on it. */
 public final class PolicyView implements AutoCloseable {
@@ -187,35 +183,12 @@ public final class PolicyView implements AutoCloseable {
     return client.rollouts().getRolloutsList();
   }
 
-  /**
-   * Returns the results that wait in the queues of one node, or of all if the id is empty. An entry
-   * node of release 0.3 reports those of all nodes that may run a pipeline.
-   */
+  /** Returns the results that wait in the queues of one node, or of all if the id is empty. */
   public Backlogs backlogs(String nodeId, Duration limit) {
-    Supplier<PipelineServiceGrpc.PipelineServiceBlockingStub> stub =
-        () ->
-            client
-                .pipelinesWithProof(operator)
-                .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
-    ListBacklogsRequest request = ListBacklogsRequest.newBuilder().setNodeId(nodeId).build();
-    return ifImplemented(() -> stub.get().listBacklogs(request))
-        .or(
-            () ->
-                ifImplemented(
-                        () -> stub.get().listPipelines(ListPipelinesRequest.getDefaultInstance()))
-                    .map(BacklogLosses::ofEarlierRelease))
-        .orElse(Backlogs.getDefaultInstance());
-  }
-
-  private static <T> Optional<T> ifImplemented(Supplier<T> call) {
-    try {
-      return Optional.of(call.get());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      return Optional.empty();
-    }
+    return client
+        .pipelinesWithProof(operator)
+        .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS)
+        .listBacklogs(ListBacklogsRequest.newBuilder().setNodeId(nodeId).build());
   }
 
   /** Returns the known nodes and their models. Throws if the call fails. */

@@ -14,6 +14,9 @@ public enum ProblemKind {
           + " the nodes"),
   NODE_PAUSED(Severity.INFO, "the node was paused with `rhizome node pause`"),
   NODE_REVOKED(Severity.CRITICAL, "the node's key is revoked"),
+  NODE_OUTDATED(
+      Severity.CRITICAL,
+      "a node runs a release that [cannot work beside this one](upgrading.md#from-04-or-older)"),
 
   MODEL_DOWN(Severity.CRITICAL, "only absent nodes hold a model"),
   MODEL_SHORT(Severity.WARNING, "a model has fewer copies than its placement asks for"),

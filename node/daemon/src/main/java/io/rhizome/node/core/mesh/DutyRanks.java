@@ -4,7 +4,6 @@ package io.rhizome.node.core.mesh;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Ranks nodes for the duties that serve other sites, such as planning placement and summing a
@@ -20,9 +19,6 @@ public final class DutyRanks {
 
   private final LinkProfiles links;
   private final Supplier<MembershipView> membership;
-  private volatile @Nullable Agreement agreement;
-
-  private record Agreement(long version, boolean reached) {}
 
   public DutyRanks(LinkProfiles links, Supplier<MembershipView> membership) {
     this.links = links;
@@ -35,25 +31,6 @@ public final class DutyRanks {
       return PRICED;
     }
     return links.dialsOutOnly(node) ? DIALS_OUT_ONLY : WELL_CONNECTED;
-  }
-
-  /**
-   * True if the members choose owners by these ranks. Release 0.4 does not, and two rules at once
-   * would name two owners. Leaves do not count, because they do not see each other.
-   */
-  public boolean areAgreed() {
-    MembershipView view = membership.get();
-    Agreement known = agreement;
-    if (known == null || known.version() != view.version()) {
-      known =
-          new Agreement(
-              view.version(),
-              view.members().values().stream()
-                  .filter(member -> member.status().usable() && !member.relaying().ranksDuties())
-                  .allMatch(member -> links.prices().isLeaf(links.traffic().siteOf(member.id()))));
-      agreement = known;
-    }
-    return known.reached();
   }
 
   /**

@@ -191,8 +191,7 @@ record PathRanking(
   /** Returns the path on which the peer dials, if datagrams can ask it to. */
   private Stream<PeerPath> reverse() {
     boolean possible =
-        peer.relaying().supported()
-            && !peer.id().equals(view.self())
+        !peer.id().equals(view.self())
             && peer.reachability() instanceof Reachability.Direct
             && view.member(view.self()).filter(PeerPaths::canRelay).isPresent();
     return possible ? Stream.of(PeerPath.through(peer.id(), view.self())) : Stream.empty();

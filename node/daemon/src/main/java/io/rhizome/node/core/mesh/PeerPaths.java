@@ -44,7 +44,7 @@ public final class PeerPaths {
   public static List<NodeId> detours(MembershipView view, Member peer) {
 
     Member self = view.members().get(view.self());
-    if (self == null || self.id().equals(peer.id()) || !peer.relaying().supported()) {
+    if (self == null || self.id().equals(peer.id())) {
       return List.of();
     }
     return view.members().values().stream()
@@ -75,7 +75,7 @@ public final class PeerPaths {
   static List<NodeId> behindNat(MembershipView view, Member peer) {
     NodeId fastest = helperOf(peer);
     Member self = view.members().get(view.self());
-    if (!peer.relaying().supported() || self == null || self.id().equals(peer.id())) {
+    if (self == null || self.id().equals(peer.id())) {
       return List.of(peer.id());
     }
     Set<NodeId> relays = new LinkedHashSet<>();
@@ -98,9 +98,7 @@ public final class PeerPaths {
   }
 
   public static boolean canRelay(Member member) {
-    return member.status().usable()
-        && member.relaying().supported()
-        && !member.relaying().dialsOutOnly();
+    return member.status().usable() && !member.relaying().dialsOutOnly();
   }
 
   /** Private addresses repeat between sites. Without a site, only an answer shows a neighbour. */

@@ -7,9 +7,6 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;
-import io.rhizome.v1.ListPipelinesResponse;
-import io.rhizome.v1.PipelineInfo;
-import io.rhizome.v1.PipelineSinkInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +19,11 @@ public final class BacklogLosses {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /** A sink whose name leaves its pipeline. */
-  private record Removed(PipelineSpec pipeline, String sink, boolean renamed) {
+  private record Removed(PipelineSpec pipeline, String sink) {
     boolean strands(Backlog backlog) {
       return backlog.getPipeline().equals(pipeline.name())
           && backlog.getSink().equals(sink)
-          && !backlog.getFlowing()
-          && (!renamed || backlog.getEarlierRelease());
+          && !backlog.getFlowing();
     }
   }
 
@@ -53,12 +49,14 @@ public final class BacklogLosses {
     }
   }
 
-  /** A sink counts as renamed if a sink with a new name has its destination. */
+  /** A sink is only renamed, and keeps its queue, if a sink with a new name has its destination. */
   private void addRemoved(PipelineSpec old, List<PipelineSpec.Sink> after) {
     List<PipelineSpec.Destination> added = new ArrayList<>();
     without(after, old.sinks()).forEach(sink -> added.add(sink.destination()));
     for (PipelineSpec.Sink sink : without(old.sinks(), after)) {
-      removed.add(new Removed(old, sink.name(), added.remove(sink.destination())));
+      if (!added.remove(sink.destination())) {
+        removed.add(new Removed(old, sink.name()));
+      }
     }
     for (PipelineSpec.Sink sink : old.sinks()) {
       List<String> heirs =
@@ -69,7 +67,7 @@ public final class BacklogLosses {
       if (!heirs.isEmpty()
           && !heirs.contains(sink.name())
           && without(List.of(sink), after).isEmpty()) {
-        redirected.add(new Removed(old, sink.name(), false));
+        redirected.add(new Removed(old, sink.name()));
       }
     }
   }
@@ -107,12 +105,7 @@ public final class BacklogLosses {
     Stream<String> stranded =
         found.getBacklogsList().stream()
             .filter(backlog -> removed.stream().anyMatch(sink -> sink.strands(backlog)))
-            .map(
-                backlog ->
-                    describe(backlog)
-                        + (backlog.getEarlierRelease()
-                            ? "; a node of release 0.3 deletes them with this change"
-                            : "; this change sets them aside, undelivered"));
+            .map(backlog -> describe(backlog) + "; this change sets them aside, undelivered");
     return Stream.concat(stranded, misdirected).toList();
   }
 
@@ -121,7 +114,7 @@ public final class BacklogLosses {
     List<String> doubts = new ArrayList<>();
     for (Map.Entry<String, String> node : new TreeMap<>(found.getSilentNodesMap()).entrySet()) {
       for (Removed sink : removed) {
-        if (!sink.renamed() && sink.pipeline().site().equals(node.getValue())) {
+        if (sink.pipeline().site().equals(node.getValue())) {
           doubts.add(
               "%s does not answer, and may have results for sink %s of pipeline %s"
                   .formatted(node.getKey(), sink.sink(), sink.pipeline().name()));
@@ -135,24 +128,5 @@ public final class BacklogLosses {
     return "%s has %d queued result(s) for sink %s of pipeline %s"
         .formatted(
             backlog.getNode(), backlog.getResults(), backlog.getSink(), backlog.getPipeline());
-  }
-
-  /** Reads the backlogs from a list of pipelines, which is all that release 0.3 offers. */
-  public static Backlogs ofEarlierRelease(ListPipelinesResponse list) {
-    Backlogs.Builder found = Backlogs.newBuilder();
-    for (PipelineInfo pipeline : list.getPipelinesList()) {
-      for (PipelineSinkInfo sink : pipeline.getSinksList()) {
-        if (sink.getQueued() > 0) {
-          found
-              .addBacklogsBuilder()
-              .setPipeline(pipeline.getName())
-              .setSink(sink.getName())
-              .setNode(sink.getNode())
-              .setResults(sink.getQueued())
-              .setEarlierRelease(true);
-        }
-      }
-    }
-    return found.build();
   }
 }

@@ -87,8 +87,7 @@ public final class GrpcSitePeers implements SitePeers {
   private final ConcurrentMap<NodeId, PeerReport> reports = new ConcurrentHashMap<>();
   private final LongSupplier nanoClock;
 
-  private record PeerReport(
-      SitePeer.Part part, long wallMillis, boolean knowsFinishBy, long atNanos) {}
+  private record PeerReport(SitePeer.Part part, long wallMillis, long atNanos) {}
 
   /**
    * Creates the client.
@@ -167,24 +166,8 @@ public final class GrpcSitePeers implements SitePeers {
   public Collection<Long> clocks() {
     long now = nanoClock.getAsLong();
     return freshReports().values().stream()
-        .filter(GrpcSitePeers::reportsClock)
         .map(last -> last.wallMillis() + TimeUnit.NANOSECONDS.toMillis(now - last.atNanos()))
         .toList();
-  }
-
-  @Override
-  public boolean supportTenantIds() {
-    return freshReports().values().stream().allMatch(GrpcSitePeers::reportsClock);
-  }
-
-  @Override
-  public boolean supportFinishBy() {
-    return freshReports().values().stream().allMatch(PeerReport::knowsFinishBy);
-  }
-
-  /** The first release reports no clock, and does not support tenant-scoped job ids. */
-  private static boolean reportsClock(PeerReport last) {
-    return last.wallMillis() != 0;
   }
 
   /** Returns the live peers, and forgets the reports of all others. Does not block. */
@@ -222,10 +205,7 @@ public final class GrpcSitePeers implements SitePeers {
       reports.put(
           id,
           new PeerReport(
-              SiteMessages.fromMessage(answer),
-              answer.getWallMillis(),
-              answer.getKnowsFinishBy(),
-              nanoClock.getAsLong()));
+              SiteMessages.fromMessage(answer), answer.getWallMillis(), nanoClock.getAsLong()));
     } catch (MalformedException e) {
       reports.remove(id);
     }

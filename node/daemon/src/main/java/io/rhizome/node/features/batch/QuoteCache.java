@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
-import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetQuoteRequest;
 import io.rhizome.mesh.v1.GetQuoteResponse;
@@ -41,9 +40,6 @@ final class QuoteCache {
   sealed interface Answer {}
 
   record Quoted(GetQuoteResponse quote) implements Answer {}
-
-  /** The site runs a release before 0.4. It takes parts, but gives no quotes. */
-  record Older() implements Answer {}
 
   record Silent() implements Answer {}
 
@@ -105,7 +101,7 @@ final class QuoteCache {
       return CompletableFuture.completedFuture(best);
     }
     return call.apply(nodes.get(0), request)
-        .handle((quote, error) -> error == null ? new Quoted(quote) : failure(error, best))
+        .handle((quote, error) -> error == null ? new Quoted(quote) : best)
         .thenCompose(
             answer ->
                 answer instanceof Quoted quoted
@@ -113,9 +109,5 @@ final class QuoteCache {
                         && (loaded || quoted.quote().getObstacle().isEmpty())
                     ? CompletableFuture.completedFuture(answer)
                     : ask(nodes.subList(1, nodes.size()), request, loaded, answer));
-  }
-
-  private static Answer failure(Throwable error, Answer best) {
-    return Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED ? new Older() : best;
   }
 }

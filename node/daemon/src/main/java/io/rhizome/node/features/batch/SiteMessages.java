@@ -61,6 +61,7 @@ final class SiteMessages {
             .setRevision(part.revision())
             .setSummary(part.summary())
             .setWallMillis(wallMillis)
+            // Release 0.5 refuses a time to finish by if a peer omits this.
             .setKnowsFinishBy(true);
     part.group()
         .ifPresent(

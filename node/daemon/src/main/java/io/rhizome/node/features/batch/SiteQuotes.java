@@ -169,12 +169,11 @@ final class SiteQuotes {
     }
 
     private Quote quote(String site, SiteNodes nodes, Answer answer) {
-      if (answer instanceof QuoteCache.Silent) {
+      if (!(answer instanceof Quoted quoted)) {
         return lost(site, "it does not answer");
       }
       boolean loaded = !nodes.serving().isEmpty();
-      GetQuoteResponse said =
-          answer instanceof Quoted quoted ? quoted.quote() : ofOlderRelease(nodes);
+      GetQuoteResponse said = quoted.quote();
       profile = said.getProfile().getEngine().isEmpty() ? profile : said.getProfile();
       if (!site.equals(home) && !said.getRefusal().isEmpty()) {
         return Quote.excluded(site, said.getRefusal());
@@ -227,14 +226,6 @@ final class SiteQuotes {
       }
       return quote;
     }
-  }
-
-  /** Stands in for the answer of a site before 0.4, from the load that it last reported. */
-  private static GetQuoteResponse ofOlderRelease(SiteNodes nodes) {
-    return GetQuoteResponse.newBuilder()
-        .setWorkers(nodes.allowed().get(0).load().limit())
-        .setObstacle("it runs a release before 0.4")
-        .build();
   }
 
   private static double seconds(double said) {

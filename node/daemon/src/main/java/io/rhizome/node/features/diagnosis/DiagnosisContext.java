@@ -2,6 +2,7 @@
 package io.rhizome.node.features.diagnosis;
 
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
@@ -27,4 +28,6 @@ public interface DiagnosisContext extends FeatureContext {
   Supplier<List<Problem>> problems();
 
   LinkProfiles links();
+
+  Membership membership();
 }

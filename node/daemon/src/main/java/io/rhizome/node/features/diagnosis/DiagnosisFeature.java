@@ -118,6 +118,7 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
+    problems.addAll(OutdatedNodes.problems(node.membership().get()));
     problems.addAll(limits.problems(node.policy().image()));
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())

@@ -183,7 +183,11 @@ final class DirectoryAnswers {
                     .addAllModels(models.stream().map(SightingMessages::toMessage).toList()));
     Relaying relaying = view.member(member.id()).map(Member::relaying).orElse(Relaying.NONE);
     relaying.relays().forEach(relay -> described.addRelays(ByteString.copyFrom(relay.bytes())));
-    return described.setRanksDuties(relaying.ranksDuties()).build();
+    // The field stands for release 0.5 or later.
+    return described
+        .setRanksDuties(
+            view.member(member.id()).filter(known -> known.release().isSupported()).isPresent())
+        .build();
   }
 
   /**

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.mesh.v1.DirectoryServiceGrpc;
@@ -219,8 +220,7 @@ final class DirectoryClient implements FarMembers.Directory {
         status.usable() ? Reachability.DIRECT : Reachability.NONE,
         null,
         new Relaying(
-            true,
-            message.getRelaysList().stream().map(relay -> NodeId.of(relay.toByteArray())).toList(),
-            message.getRanksDuties()));
+            message.getRelaysList().stream().map(relay -> NodeId.of(relay.toByteArray())).toList()),
+        message.getRanksDuties() ? PeerRelease.SINCE_0_5 : PeerRelease.BEFORE_0_5);
   }
 }

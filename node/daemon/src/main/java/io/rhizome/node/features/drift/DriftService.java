@@ -157,9 +157,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
       List<NodeId> owners, Function<NodeId, CompletableFuture<DriftAnswer>> ask) {
     CompletableFuture<DriftAnswer> answer =
         CompletableFuture.failedFuture(
-            Status.UNAVAILABLE
-                .withDescription("it is away, or runs release 0.2")
-                .asRuntimeException());
+            Status.UNAVAILABLE.withDescription("it is away").asRuntimeException());
     for (NodeId owner : owners) {
       answer = answer.exceptionallyCompose(failure -> ask.apply(owner));
     }

@@ -99,10 +99,6 @@ record OllamaPeers(PeerCalls control, PeerCalls bulk, Function<String, RelayRule
     return switch (status.getCode()) {
       case PERMISSION_DENIED -> new ModelException(ModelException.Code.FORBIDDEN, why);
       case NOT_FOUND, INVALID_ARGUMENT -> new ModelException(ModelException.Code.INVALID, why);
-      case UNIMPLEMENTED ->
-          new ModelException(
-              ModelException.Code.INVALID,
-              holder.name() + " runs a release that gives out no models of Ollama; upgrade it");
       default -> new ModelException(ModelException.Code.UNAVAILABLE, why, failure);
     };
   }

@@ -4,8 +4,6 @@ package io.rhizome.node.features.overview;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.ActivityServiceGrpc;
-import io.rhizome.mesh.v1.GetActivityRequest;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.mesh.v1.LiveRequest;
@@ -46,20 +44,12 @@ record LiveCalls(
       return runtime.orTimeout(
           CompletableFuture.completedFuture(self).thenCompose(same -> own.get()), NODE_TIMEOUT);
     }
-    return node.reports()
-        ? call(
-            node,
-            RollupServiceGrpc.getGetLiveMethod(),
-            LiveRequest.getDefaultInstance(),
-            NODE_TIMEOUT,
-            MAX_NODE_BYTES)
-        : call(
-                node,
-                ActivityServiceGrpc.getGetActivityMethod(),
-                GetActivityRequest.getDefaultInstance(),
-                NODE_TIMEOUT,
-                MAX_NODE_BYTES)
-            .thenApply(activity -> withActivity(node.id(), activity).build());
+    return call(
+        node,
+        RollupServiceGrpc.getGetLiveMethod(),
+        LiveRequest.getDefaultInstance(),
+        NODE_TIMEOUT,
+        MAX_NODE_BYTES);
   }
 
   @Override

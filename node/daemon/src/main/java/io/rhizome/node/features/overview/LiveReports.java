@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
 /**
  * Collects the open minute and the activity of nodes while somebody watches, along the path that
  * closed minutes take: a site's owner asks its nodes, and a viewer asks one owner of each site. The
- * viewer asks the nodes itself at its own site, and at a site whose owner does not answer or that
- * has only nodes of release 0.2. Thread-safe; does not block.
+ * viewer asks the nodes itself at its own site, and at a site whose owner does not answer.
+ * Thread-safe; does not block.
  */
 final class LiveReports {
   /** Slightly below a second, so that a client that polls every second always gets news. */

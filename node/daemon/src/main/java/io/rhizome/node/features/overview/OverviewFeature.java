@@ -94,9 +94,7 @@ public final class OverviewFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(
-        PeerService.of(peerService),
-        PeerService.of(new ActivityService(meter)).blockingOn(node.blocking()));
+    return List.of(PeerService.of(peerService));
   }
 
   @Override

@@ -42,7 +42,7 @@ final class OwnerView implements Supplier<ReportOwners> {
   /** The local node, which is known before policy has admitted it. */
   ReportingNode self() {
     String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
-    return new ReportingNode(node.id(), name, node.traffic().site(), "", true, true, false);
+    return new ReportingNode(node.id(), name, node.traffic().site(), "", true, false);
   }
 
   @Override
@@ -61,7 +61,6 @@ final class OwnerView implements Supplier<ReportOwners> {
       SitePrices prices = node.links().prices();
       ReportOwners.Fleet fleet =
           new ReportOwners.Fleet(
-              duties.areAgreed(),
               prices::isPricedSite,
               prices::isLeaf,
               narrowAmong(nodes, node.members()::rights)::contains);
@@ -89,7 +88,6 @@ final class OwnerView implements Supplier<ReportOwners> {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Relays and reports came with the same release, so one mark in gossip tells of both. */
   private ReportingNode describe(KnownMember member, MembershipView view) {
     Relaying relaying = view.member(member.id()).map(Member::relaying).orElse(null);
     return new ReportingNode(
@@ -98,7 +96,6 @@ final class OwnerView implements Supplier<ReportOwners> {
         member.site(),
         node.routing().regionOf(member.site()).orElse(member.region()),
         member.present(),
-        relaying == null || relaying.supported() || member.id().equals(node.id()),
         relaying != null && relaying.dialsOutOnly());
   }
 

@@ -128,7 +128,6 @@ final class RecentAnswers<K, V> {
       code = Status.Code.UNAVAILABLE;
     }
     return switch (code) {
-      case UNIMPLEMENTED -> "the node runs an older release, which sends no reports";
       case DEADLINE_EXCEEDED -> "the node did not answer in time";
       case UNAVAILABLE -> "the node's mesh port is not reachable from here";
       default -> "the node answered " + code;

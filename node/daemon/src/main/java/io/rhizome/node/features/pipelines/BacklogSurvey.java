@@ -18,7 +18,6 @@ import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.DiscardBacklogsRequest;
 import io.rhizome.v1.ListBacklogsRequest;
-import io.rhizome.v1.ListPipelinesRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -92,29 +91,8 @@ final class BacklogSurvey {
                 PipelinePeerServiceGrpc.getListBacklogsMethod(),
                 ListBacklogsRequest.getDefaultInstance(),
                 PeerCalls.within(LIMIT))
-            .exceptionallyCompose(
-                failure ->
-                    isUnimplemented(failure)
-                        ? askEarlierRelease(member.id())
-                        : CompletableFuture.failedFuture(failure))
-            // Release 0.2 has no pipelines.
-            .exceptionally(
-                failure -> isUnimplemented(failure) ? Backlogs.getDefaultInstance() : silent);
+            .exceptionally(failure -> silent);
     return node.runtime().completeOnTimeout(answer, silent, LIMIT);
-  }
-
-  private CompletableFuture<Backlogs> askEarlierRelease(NodeId peer) {
-    return node.peers()
-        .call(
-            peer,
-            PipelinePeerServiceGrpc.getListMethod(),
-            ListPipelinesRequest.getDefaultInstance(),
-            PeerCalls.within(LIMIT))
-        .thenApply(BacklogLosses::ofEarlierRelease);
-  }
-
-  static boolean isUnimplemented(Throwable failure) {
-    return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   /**

@@ -192,10 +192,8 @@ final class QueueHandover {
       refusals.add(
           node.enrolled().current().name(heir).orElse(heir.shortName())
               + ": "
-              + (BacklogSurvey.isUnimplemented(failure)
-                  ? "it runs an earlier release; upgrade it"
-                  : Objects.requireNonNullElse(
-                      Status.fromThrowable(failure).getDescription(), failure.toString())));
+              + Objects.requireNonNullElse(
+                  Status.fromThrowable(failure).getDescription(), failure.toString()));
       sendBatch();
     }
   }

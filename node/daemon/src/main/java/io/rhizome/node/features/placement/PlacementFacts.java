@@ -118,7 +118,7 @@ public final class PlacementFacts implements PlacementView {
 
   @Override
   public int dutyRank(NodeId node) {
-    return duties.areAgreed() ? duties.of(node) : DutyRanks.WELL_CONNECTED;
+    return duties.of(node);
   }
 
   /** See {@link DutyRanks#isOutOfSight}. */

@@ -56,7 +56,8 @@ final class PlacementMessages {
         .addAllEngines(has.engines())
         .setWatts(has.watts())
         .setWattsPerCopy(has.wattsPerCopy())
-        .setKeepsStandbys(has.keepsStandbys());
+        // An owner of release 0.5 gives no standby to a node that omits this.
+        .setKeepsStandbys(true);
     for (Replica replica : report.replicas()) {
       String failure = replica.failure();
       message
@@ -152,8 +153,7 @@ final class PlacementMessages {
             has.getFreeSlots(),
             has.getEnginesList(),
             amount("watts", has.getWatts()),
-            amount("watts_per_copy", has.getWattsPerCopy()),
-            has.getKeepsStandbys());
+            amount("watts_per_copy", has.getWattsPerCopy()));
     Map<VersionKey, Double> demand = new LinkedHashMap<>();
     for (PlacementReport.Demand asked : message.getDemandList()) {
       demand.put(

@@ -19,9 +19,8 @@ public final class ProtectionAdvice {
         policy.snapshot().version() > 0
             && !policy.snapshot().isProtected()
             && policy.status().role() == PolicyStatus.Role.LEADER
-            // Gossip names no release, but no member of 0.4 ranks duties.
             && members.members().values().stream()
-                .allMatch(member -> member.relaying().ranksDuties());
+                .allMatch(member -> member.release().verifiesPolicy());
     return due
         ? Optional.of(
             ProblemKind.POLICY_UNPROTECTED.of(

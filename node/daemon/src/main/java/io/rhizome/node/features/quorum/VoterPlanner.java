@@ -122,8 +122,7 @@ final class VoterPlanner {
 
   /**
    * Notes the usable members of a protected mesh. Those of release 0.4 or earlier cannot verify
-   * policy, so they hand over their votes, and get none. Gossip names no release, but only later
-   * ones rank duties.
+   * policy, so they hand over their votes, and get none.
    */
   void requireVerification(Collection<Member> usable) {
     outdated = outdatedAmong(usable);
@@ -131,7 +130,7 @@ final class VoterPlanner {
 
   private static Set<NodeId> outdatedAmong(Collection<Member> usable) {
     return usable.stream()
-        .filter(member -> !member.relaying().ranksDuties())
+        .filter(member -> !member.release().verifiesPolicy())
         .map(Member::id)
         .collect(Collectors.toUnmodifiableSet());
   }

@@ -122,27 +122,12 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
             .setHoldings(SwarmMessages.encode(holdings))
             .setInsists(insists)
             .build();
-    CompletableFuture<Offer> answer =
-        call(
-            peer,
-            ModelServiceGrpc.getExchangeHoldingsMethod(),
-            request,
-            options.withMaxInboundMessageSize(4 * SwarmMessages.MAX_BITMAP_BYTES),
-            response -> SwarmMessages.offer(response, directory));
-    CompletableFuture<Offer> offer = new CompletableFuture<>();
-    var unused =
-        answer.whenComplete(
-            (value, error) -> {
-              if (error == null) {
-                offer.complete(value);
-              } else if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-                offer.complete(Offer.of(Offer.Kind.WHOLE_CHUNKS));
-              } else {
-                offer.completeExceptionally(error);
-              }
-            });
-    var unusedToo = offer.whenComplete((value, error) -> answer.cancel(false));
-    return offer;
+    return call(
+        peer,
+        ModelServiceGrpc.getExchangeHoldingsMethod(),
+        request,
+        options.withMaxInboundMessageSize(4 * SwarmMessages.MAX_BITMAP_BYTES),
+        response -> SwarmMessages.offer(response, directory));
   }
 
   @Override

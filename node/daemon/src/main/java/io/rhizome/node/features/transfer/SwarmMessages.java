@@ -64,7 +64,7 @@ final class SwarmMessages {
                   case FETCHING -> ExchangeHoldingsResponse.Role.FETCHING;
                   case COMPLETE -> ExchangeHoldingsResponse.Role.COMPLETE;
                   case BUSY -> ExchangeHoldingsResponse.Role.BUSY;
-                  case IDLE, WHOLE_CHUNKS -> ExchangeHoldingsResponse.Role.IDLE;
+                  case IDLE -> ExchangeHoldingsResponse.Role.IDLE;
                 })
             .setHoldings(encode(offer.holdings()))
             .setExported(encode(offer.exported()));

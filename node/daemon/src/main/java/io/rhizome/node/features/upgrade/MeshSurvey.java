@@ -120,7 +120,7 @@ final class MeshSurvey {
       }
       add.accept(
           new KnownMember(member.id(), true, 0, labels, member.state().models()),
-          member.relaying().ranksDuties() || labels.containsKey(UpgradeLabel.NAME));
+          member.release().isSupported() || labels.containsKey(UpgradeLabel.NAME));
     }
     node.members().all().stream()
         .filter(member -> !hosts.containsKey(member.id()))

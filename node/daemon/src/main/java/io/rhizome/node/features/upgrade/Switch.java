@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
-import io.grpc.Status;
 import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
@@ -312,18 +311,15 @@ final class Switch {
                         UpgradePeerServiceGrpc.getCheckContactMethod(),
                         request,
                         PeerCalls.within(TIMEOUT))
-                    .handle(Switch::allowsSwitch))
+                    .handle((answer, error) -> allowsSwitch(answer)))
         .orElseGet(() -> CompletableFuture.completedFuture(false));
   }
 
-  /** Reads a voter's answer. One of release 0.4 shows only that the link is up. */
-  static boolean allowsSwitch(@Nullable CheckContactResponse answer, @Nullable Throwable error) {
-    return answer != null
-        ? answer.getHasCurrentPolicy() && !answer.getAttemptEnded()
-        : error != null && Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED;
+  /** Reads a voter's answer. It is null if the call failed. */
+  static boolean allowsSwitch(@Nullable CheckContactResponse answer) {
+    return answer != null && answer.getHasCurrentPolicy() && !answer.getAttemptEnded();
   }
 
-  /** A node of release 0.4 does not know the call, and never switches by itself. */
   private CompletableFuture<Boolean> askToStay(NodeId peer, boolean firstTrial) {
     AskToStayRequest request =
         AskToStayRequest.newBuilder()
@@ -334,11 +330,7 @@ final class Switch {
             .build();
     return node.peers()
         .call(peer, UpgradePeerServiceGrpc.getAskToStayMethod(), request, PeerCalls.within(TIMEOUT))
-        .handle(
-            (answer, error) ->
-                error == null
-                    ? answer.getPromised()
-                    : Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED);
+        .handle((answer, error) -> error == null && answer.getPromised());
   }
 
   /**

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
-import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.CheckContactRequest;
@@ -153,7 +152,6 @@ final class Trial {
     return !reachesMajority && (answers.isEmpty() || answers.containsValue(false));
   }
 
-  /** A peer of release 0.4 cannot tell whether it has current policy. */
   private CompletableFuture<?> call(NodeId peer, Map<NodeId, Boolean> answers) {
     return node.peers()
         .call(
@@ -163,9 +161,8 @@ final class Trial {
             PeerCalls.within(TIMEOUT))
         .handle(
             (answer, error) -> {
-              if (error == null
-                  || Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-                answers.put(peer, error == null && answer.getHasCurrentPolicy());
+              if (error == null) {
+                answers.put(peer, answer.getHasCurrentPolicy());
               } else {
                 log.debug("no contact with {} yet", peer.shortName(), error);
               }

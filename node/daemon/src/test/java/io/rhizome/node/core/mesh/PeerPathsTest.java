@@ -66,13 +66,6 @@ class PeerPathsTest {
   }
 
   @Test
-  void anOlderReleaseIsNeitherRelayNorTarget() {
-    Member old = new Member(id(1), Member.Status.ALIVE, 1, one.state(), 1);
-    assertThat(hops(view(elsewhere, old, two, hidden), hidden)).containsExactly(id(2));
-    assertThat(hops(elsewhere, via(old, id(2)))).containsExactly(id(1));
-  }
-
-  @Test
   void aHelperComesBeforeTheDirectPathThatGossipFoundBroken() {
     assertThat(hops(elsewhere, one)).containsExactly(id(1));
     assertThat(hops(elsewhere, via(one, id(2)))).containsExactly(id(2), id(1));

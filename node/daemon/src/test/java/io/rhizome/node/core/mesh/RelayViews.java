@@ -36,7 +36,7 @@ public final class RelayViews {
         RTT_NANOS,
         Reachability.DIRECT,
         null,
-        new Relaying(true, List.of(relays)));
+        new Relaying(List.of(relays)));
   }
 
   public static Member member(int number, String site, NodeId... relays) {

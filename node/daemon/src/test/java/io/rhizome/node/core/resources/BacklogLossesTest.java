@@ -34,22 +34,17 @@ class BacklogLossesTest {
         List.of(new Change(DOOR, body, 1)));
   }
 
-  private static Backlogs queued(boolean earlierRelease) {
+  private static Backlogs queued() {
     return Backlogs.newBuilder()
         .addBacklogs(
-            Backlog.newBuilder()
-                .setNode("n")
-                .setPipeline("door")
-                .setSink("sink")
-                .setResults(20)
-                .setEarlierRelease(earlierRelease))
+            Backlog.newBuilder().setNode("n").setPipeline("door").setSink("sink").setResults(20))
         .build();
   }
 
   @Test
   void namesTheResultsOfADeletedPipelineAndOfAReplacedSink() {
     for (BacklogLosses losses : List.of(ofChangeTo(null), ofChangeTo(pipeline(OTHER)))) {
-      assertThat(losses.among(queued(false)))
+      assertThat(losses.among(queued()))
           .singleElement()
           .asString()
           .contains("n has 20 queued result(s) for sink sink of pipeline door", "sets them aside");
@@ -62,21 +57,20 @@ class BacklogLossesTest {
     BacklogLosses swap = ofChangeTo(pipeline(NAMED, "{'name':'sink','webhook':'http://b/'}"));
 
     assertThat(swap.arePossible()).isTrue();
-    assertThat(swap.among(queued(false))).singleElement().asString().contains("new destination");
+    assertThat(swap.among(queued())).singleElement().asString().contains("new destination");
     assertThat(ofChangeTo(pipeline("{'webhook':'http://corrected/'}")).arePossible()).isFalse();
   }
 
   @Test
-  void aRenameLosesResultsOnlyOnANodeOfAnEarlierRelease() {
+  void aRenameLosesNoResults() {
     BacklogLosses rename = ofChangeTo(pipeline(NAMED, OTHER));
 
-    assertThat(rename.among(queued(false))).isEmpty();
-    assertThat(rename.among(queued(true))).singleElement().asString().contains("deletes them");
+    assertThat(rename.among(queued())).isEmpty();
   }
 
   @Test
   void resultsOnTheirWayToAWorkingSinkAreNoLoss() {
-    Backlogs.Builder flowing = queued(false).toBuilder();
+    Backlogs.Builder flowing = queued().toBuilder();
     flowing.getBacklogsBuilder(0).setFlowing(true);
 
     assertThat(ofChangeTo(null).among(flowing.build())).isEmpty();

@@ -235,7 +235,6 @@ final class AlertMesh {
                         site(name),
                         name.startsWith("c") ? "us" : "eu",
                         sees(from, name),
-                        true,
                         false))
             .toList(),
         (a, b) -> false);

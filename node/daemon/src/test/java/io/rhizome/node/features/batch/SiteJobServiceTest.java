@@ -149,7 +149,7 @@ class SiteJobServiceTest {
     for (NodeId id : List.of(relay, nodes.id(1))) {
       boolean isRelay = id.equals(relay);
       Reachability path = isRelay ? Reachability.DIRECT : new Reachability.Via(relay);
-      Relaying relaying = new Relaying(true, isRelay ? List.of() : List.of(relay));
+      Relaying relaying = new Relaying(isRelay ? List.of() : List.of(relay));
       all.put(id, new Member(id, Member.Status.ALIVE, 1L << 32, state, 1, path, null, relaying));
     }
     members = new MembershipView(nodes.id(0), 2, all);

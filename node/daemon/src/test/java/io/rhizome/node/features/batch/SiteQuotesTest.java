@@ -3,7 +3,6 @@ package io.rhizome.node.features.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetQuoteRequest;
 import io.rhizome.mesh.v1.GetQuoteResponse;
@@ -102,16 +101,6 @@ class SiteQuotesTest {
     sites.put(
         "cloud", new SiteNodes(Place.UNKNOWN, List.of(), List.of(), false, "residencyZones [eu]"));
     assertThat(cloud()).isEqualTo(Quote.excluded("cloud", "residencyZones [eu]"));
-  }
-
-  @Test
-  void aSiteOfRelease03IsUsedOnlyIfItHasTheModel() {
-    add("home", true).complete(HOLDER);
-    add("cloud", false).completeExceptionally(Status.UNIMPLEMENTED.asException());
-
-    assertThat(cloud().reason()).contains("before 0.4");
-    var unused = add("cloud", true);
-    assertThat(cloud().standing()).isEqualTo(Standing.LOADED);
   }
 
   @Test

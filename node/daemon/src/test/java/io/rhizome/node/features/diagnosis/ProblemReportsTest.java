@@ -21,7 +21,7 @@ class ProblemReportsTest {
   void onlyAPriceKeepsAnEndedProblemListedForTenMinutes(
       String site, boolean metered, boolean priced, int seconds) {
     ReportingNode keeper =
-        new ReportingNode(NodeId.of(new byte[32]), "keeper", "office", "", true, true, false);
+        new ReportingNode(NodeId.of(new byte[32]), "keeper", "office", "", true, false);
     ReportOwners owners = new ReportOwners(List.of(keeper), (from, to) -> metered);
 
     assertThat(ProblemReports.reuseAt(site, owners, (from, to) -> priced)).hasSeconds(seconds);

@@ -16,10 +16,9 @@ final class SitePresenceTest {
   private static SitePresence ship(String regionOfPort) {
     List<ReportingNode> nodes =
         List.of(
+            new ReportingNode(NodeId.ofPublicKey(new byte[] {1}), "a", "ship", "eu", true, false),
             new ReportingNode(
-                NodeId.ofPublicKey(new byte[] {1}), "a", "ship", "eu", true, true, false),
-            new ReportingNode(
-                NodeId.ofPublicKey(new byte[] {2}), "b", "port", regionOfPort, false, true, false));
+                NodeId.ofPublicKey(new byte[] {2}), "b", "port", regionOfPort, false, false));
     return new SitePresence(new ReportOwners(nodes, (site, other) -> false));
   }
 
@@ -54,12 +53,10 @@ final class SitePresenceTest {
                         site,
                         "",
                         present.contains(site),
-                        true,
                         false))
             .toList();
     ReportOwners.Fleet fleet =
-        new ReportOwners.Fleet(
-            true, site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false);
+        new ReportOwners.Fleet(site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false);
     return new SitePresence(new ReportOwners(nodes, (site, other) -> true, fleet))
         .problems().stream().map(problem -> problem.kind() + " " + problem.subject()).toList();
   }

@@ -56,9 +56,7 @@ final class DirectoryAnswersTest {
                 .map(model -> new Residency(model, 1, "0".repeat(64), Residency.State.READY))
                 .toList());
     members.put(
-        id,
-        new Member(
-            id, status, 1, state, -1, Reachability.DIRECT, null, new Relaying(true, relays, true)));
+        id, new Member(id, status, 1, state, -1, Reachability.DIRECT, null, new Relaying(relays)));
   }
 
   @BeforeEach
@@ -84,7 +82,7 @@ final class DirectoryAnswersTest {
         .allSatisfy(
             holder -> {
               assertThat(holder.status()).isEqualTo(Member.Status.ALIVE);
-              assertThat(holder.relaying()).isEqualTo(new Relaying(true, List.of(OFFICE), true));
+              assertThat(holder.relaying()).isEqualTo(new Relaying(List.of(OFFICE)));
               assertThat(holder.state().models())
                   .extracting(Residency::model)
                   .containsExactly("afloat");

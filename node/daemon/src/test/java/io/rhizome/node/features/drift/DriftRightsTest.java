@@ -56,9 +56,7 @@ class DriftRightsTest {
   @Test
   void samplesThatTheFirstOwnerMayNotSeeAreAProblemWhileThereAreAny() {
     List<ReportingNode> owners =
-        List.of(
-            new ReportingNode(
-                NodeId.ofPublicKey(new byte[1]), "box", "rome", "", true, true, false));
+        List.of(new ReportingNode(NodeId.ofPublicKey(new byte[1]), "box", "rome", "", true, false));
     UnwatchedSamples samples = new UnwatchedSamples();
     assertThat(samples.problem(0, () -> owners, owner -> false)).isEmpty();
 

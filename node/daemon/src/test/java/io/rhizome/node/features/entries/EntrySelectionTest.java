@@ -41,7 +41,7 @@ final class EntrySelectionTest {
     NodeId reachable = add("cloud", Member.Status.ALIVE, 1_000);
     for (int node = 0; node < 40; node++) {
       NodeId id = add(node < 20 ? "cloud" : "shop-" + node, Member.Status.ALIVE, 1);
-      Relaying behindNat = new Relaying(true, List.of(reachable));
+      Relaying behindNat = new Relaying(List.of(reachable));
       members.computeIfPresent(
           id,
           (same, was) ->

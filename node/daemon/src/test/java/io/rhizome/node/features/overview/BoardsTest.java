@@ -47,7 +47,7 @@ class BoardsTest {
                     .setFirstToken(buckets))
             .addLinks(LinkReport.newBuilder().setTo("b").setRoundTrip(buckets));
     ReportingNode node =
-        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "n", "a", "eu", true, true, false);
+        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "n", "a", "eu", true, false);
     String scrape =
         MeshMetrics.render(
             ReportAnswer.newBuilder().addReports(report).setTotal(report).build(),

@@ -30,7 +30,7 @@ class ClockJumpTest {
 
   private static ReportingNode node(int number) {
     NodeId id = NodeId.ofPublicKey(new byte[] {(byte) number});
-    return new ReportingNode(id, "n" + number, "rome", "eu", true, true, false);
+    return new ReportingNode(id, "n" + number, "rome", "eu", true, false);
   }
 
   private static void pullForAMinute(Rollups owner, Rollups peer, long startMillis) {

@@ -28,7 +28,7 @@ class ForeignEventsTest {
   @Test
   void aFeedBringsOnlyTheEventsThatItsSiteRecorded(@TempDir Path directory) throws IOException {
     ReportingNode owner =
-        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "n1", "rome", "eu", true, true, false);
+        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "n1", "rome", "eu", true, false);
     ReportOwners owners = new ReportOwners(List.of(owner), (site, other) -> false);
     FeedPage.Builder page = FeedPage.newBuilder();
     for (String site : List.of("oslo", "rome")) {
@@ -58,10 +58,9 @@ class ForeignEventsTest {
   void aSiteNeitherNamesAnotherSitesNodeNorTakesTheIdOfItsEvent(@TempDir Path directory)
       throws IOException {
     ReportingNode keeper =
-        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "hq-1", "hq", "eu", true, true, false);
+        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "hq-1", "hq", "eu", true, false);
     ReportingNode ship =
-        new ReportingNode(
-            NodeId.ofPublicKey(new byte[2]), "ship-1", "ship", "eu", true, true, true);
+        new ReportingNode(NodeId.ofPublicKey(new byte[2]), "ship-1", "ship", "eu", true, true);
     ReportOwners owners = new ReportOwners(List.of(keeper, ship), (site, other) -> false);
     FeedPage.Builder page = FeedPage.newBuilder();
     for (String observer : List.of("hq-1", "ship-1", "retired")) {

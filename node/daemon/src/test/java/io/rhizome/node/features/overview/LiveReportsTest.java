@@ -48,7 +48,7 @@ class LiveReportsTest implements LiveReports.Source {
     return calls.computeIfAbsent(name, same -> new CompletableFuture<>());
   }
 
-  private void add(String site, int count, boolean reports) {
+  private void add(String site, int count) {
     for (int i = 1; i <= count; i++) {
       String name = site + "-" + i;
       nodes.add(
@@ -58,7 +58,6 @@ class LiveReportsTest implements LiveReports.Source {
               site,
               "",
               true,
-              reports,
               false));
     }
   }
@@ -80,13 +79,12 @@ class LiveReportsTest implements LiveReports.Source {
   }
 
   @Test
-  void asksOneOwnerOfEachOtherSiteAndTheNodesOfAnOldSite() {
-    add("here", 2, true);
-    add("rome", 5, true);
-    add("old", 2, false);
+  void asksOneOwnerOfEachOtherSite() {
+    add("here", 2);
+    add("rome", 5);
 
     refreshAfter(0, false);
-    assertThat(calls).containsOnlyKeys("here-1", "here-2", "rome", "old-1", "old-2");
+    assertThat(calls).containsOnlyKeys("here-1", "here-2", "rome");
     answerAll();
 
     assertThat(live.latest(site -> true).getReports(0).getNodeMinutes()).isEqualTo(2);
@@ -98,8 +96,8 @@ class LiveReportsTest implements LiveReports.Source {
    */
   @Test
   void aSiteAnswersOnlyForItselfAndItsNodes() {
-    add("rome", 1, true);
-    add("oslo", 1, true);
+    add("rome", 1);
+    add("oslo", 1);
     refreshAfter(0, false);
     LiveReport.Builder answer = LiveReport.newBuilder();
     for (ReportingNode node : nodes) {
@@ -118,7 +116,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void asksTheNodesOfASiteWhoseOwnerFails() {
-    add("rome", 2, true);
+    add("rome", 2);
     refreshAfter(0, false);
 
     Objects.requireNonNull(calls.remove("rome"))
@@ -129,7 +127,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void asksSitesBehindMeteredLinksRarelyUnlessAllAreWanted() {
-    add("ship", 2, true);
+    add("ship", 2);
     refreshAfter(0, false);
     answerAll();
 
@@ -144,7 +142,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void viewersShareARunningOrRecentCall() {
-    add("here", 1, true);
+    add("here", 1);
     CompletableFuture<Void> first = live.refresh(false, site -> true, site -> false);
     nanos += LiveReports.INTERVAL_NANOS / 2;
     CompletableFuture<Void> second = live.refresh(false, site -> true, site -> false);
@@ -159,7 +157,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void asksALargeSiteInBoundedRounds() {
-    add("here", RecentAnswers.MAX_CALLS_IN_FLIGHT + 10, true);
+    add("here", RecentAnswers.MAX_CALLS_IN_FLIGHT + 10);
     refreshAfter(0, false);
     assertThat(calls).hasSize(RecentAnswers.MAX_CALLS_IN_FLIGHT);
     answerAll();
@@ -174,7 +172,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void keepsTheLastReportAfterAFailureUntilTheNodeIsDead() {
-    add("here", 1, true);
+    add("here", 1);
     refreshAfter(0, false);
     answerAll();
 
@@ -186,7 +184,7 @@ class LiveReportsTest implements LiveReports.Source {
     assertThat(node.getActivity().getWindowMillis()).isEqualTo(7);
     assertThat(node.getAgeMillis()).isEqualTo(3_000);
     assertThat(node.getError()).isEqualTo("the node did not answer in time");
-    nodes.set(0, new ReportingNode(nodes.get(0).id(), "here-1", "here", "", false, true, false));
+    nodes.set(0, new ReportingNode(nodes.get(0).id(), "here-1", "here", "", false, false));
     assertThat(live.latest(site -> true).getNodesList()).isEmpty();
   }
 }

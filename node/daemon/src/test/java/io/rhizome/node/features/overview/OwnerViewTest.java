@@ -21,26 +21,25 @@ class OwnerViewTest {
           .mapToObj(
               i ->
                   new ReportingNode(
-                      NodeId.ofPublicKey(new byte[i]), "n" + i, "rome", "eu", true, true, false))
+                      NodeId.ofPublicKey(new byte[i]), "n" + i, "rome", "eu", true, false))
           .toList();
 
-  private List<ReportingNode> order(boolean agreed, Set<NodeId> narrow) {
+  private List<ReportingNode> order(Set<NodeId> narrow) {
     return new ReportOwners(
             nodes,
             (site, other) -> false,
-            new ReportOwners.Fleet(agreed, site -> false, site -> false, narrow::contains))
+            new ReportOwners.Fleet(site -> false, site -> false, narrow::contains))
         .siteOrder("rome");
   }
 
   @Test
-  void aNodeWithFewerRightsThanItsSiteOwnsItLastUnlessRelease04ExpectsOtherwise() {
-    ReportingNode box = order(true, Set.of()).get(0);
+  void aNodeWithFewerRightsThanItsSiteOwnsItLast() {
+    ReportingNode box = order(Set.of()).get(0);
 
     Set<NodeId> narrow =
         OwnerView.narrowAmong(nodes, id -> id.equals(box.id()) ? LIMITED : NodeRights.ALL);
 
-    assertThat(order(true, narrow)).endsWith(box);
-    assertThat(order(false, narrow)).startsWith(box);
+    assertThat(order(narrow)).endsWith(box);
     assertThat(OwnerView.narrowAmong(nodes, id -> LIMITED)).isEmpty();
   }
 }

@@ -27,7 +27,7 @@ class PeerClocksTest {
 
   private static ReportingNode node(String name, String site, boolean present) {
     NodeId id = NodeId.ofPublicKey(name.getBytes(StandardCharsets.UTF_8));
-    return new ReportingNode(id, name, site, "", present, true, false);
+    return new ReportingNode(id, name, site, "", present, false);
   }
 
   private void read(ReportingNode peer, Duration offset) {

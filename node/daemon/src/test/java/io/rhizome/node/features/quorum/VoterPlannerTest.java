@@ -7,6 +7,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.core.identity.EnrolledMembers;
@@ -247,7 +248,8 @@ final class VoterPlannerTest {
         0,
         Reachability.DIRECT,
         null,
-        new Relaying(true, List.of(), isRecent));
+        new Relaying(List.of()),
+        isRecent ? PeerRelease.SINCE_0_5 : PeerRelease.BEFORE_0_5);
   }
 
   @Test

@@ -3,7 +3,6 @@ package io.rhizome.node.features.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.CheckContactResponse;
 import io.rhizome.node.core.models.Fakes;
@@ -38,10 +37,9 @@ final class ContactTest {
     CheckContactResponse current =
         CheckContactResponse.newBuilder().setHasCurrentPolicy(true).build();
 
-    assertThat(Switch.allowsSwitch(current, null)).isTrue();
-    assertThat(Switch.allowsSwitch(current.toBuilder().setAttemptEnded(true).build(), null))
-        .isFalse();
-    assertThat(Switch.allowsSwitch(CheckContactResponse.getDefaultInstance(), null)).isFalse();
-    assertThat(Switch.allowsSwitch(null, Status.UNAVAILABLE.asException())).isFalse();
+    assertThat(Switch.allowsSwitch(current)).isTrue();
+    assertThat(Switch.allowsSwitch(current.toBuilder().setAttemptEnded(true).build())).isFalse();
+    assertThat(Switch.allowsSwitch(CheckContactResponse.getDefaultInstance())).isFalse();
+    assertThat(Switch.allowsSwitch(null)).isFalse();
   }
 }

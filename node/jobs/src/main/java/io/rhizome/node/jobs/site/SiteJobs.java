@@ -103,21 +103,15 @@ public final class SiteJobs implements Jobs {
     if (own.equals(name) || journal.has(own, tenant)) {
       return own;
     }
-    // The first release has no tenant suffixes. Its jobs keep their ids, and its nodes must find
-    // new jobs.
-    return journal.has(name, tenant) || !context.peers().supportTenantIds() ? name : own;
+    // The first release has no tenant suffixes. Its jobs keep their ids.
+    return journal.has(name, tenant) ? name : own;
   }
 
   @Override
   public Upload upload(JobSpec spec, int firstItem) throws JobException {
     requireResidency(spec);
-    // The peers report their releases and clocks only while the store is open.
+    // The peers report their clocks only while the store is open.
     var unused = context.openStore();
-    if (spec.placement().finishBy().isPresent() && !context.peers().supportFinishBy()) {
-      throw new JobException(
-          Code.INVALID,
-          "finish_by: a node of this site runs a release before 0.4, which cannot store such a job; upgrade it");
-    }
     if (spec.placement().finishBy().isPresent() && !context.clock().isSet()) {
       // Once the clock is set, the job would count as late, and would use the dearest sites too.
       throw new JobException(

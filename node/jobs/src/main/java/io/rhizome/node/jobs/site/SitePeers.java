@@ -24,14 +24,6 @@ public interface SitePeers {
   /** Returns the wall clocks that peers reported, in milliseconds. Does not block. */
   Collection<Long> clocks();
 
-  /** Returns whether all reachable peers support the ids of {@link JobId#of}. Does not block. */
-  boolean supportTenantIds();
-
-  /**
-   * Returns whether all reachable peers can store a job with a time to finish by. Does not block.
-   */
-  boolean supportFinishBy();
-
   /** Copies a job to a peer. Returns once it is forced to disk there. */
   void keep(String peer, JournalEntry entry, Journal from) throws IOException;
 

@@ -318,14 +318,6 @@ final class OffloaderTest {
   }
 
   @Test
-  void aSiteWithANodeOfAnEarlierReleaseRefusesATimeToFinishBy() {
-    northNodes.old = true;
-
-    assertThatThrownBy(() -> submit(cheapest(Optional.of(Instant.MAX))))
-        .hasMessageContaining("before 0.4");
-  }
-
-  @Test
   void aSiteWhoseClockWasNeverSetRefusesATimeToFinishBy() {
     north.setClockAhead(Duration.ofMillis(-TestNode.NOW));
 

@@ -465,13 +465,6 @@ final class SiteJobsTest {
   }
 
   @Test
-  void jobNamesStayUnscopedWhileAFirstReleaseNodeIsPresent() {
-    TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
-    site.old = true;
-    assertThat(one.jobs.resolveId("lab", SPEC.id())).isEqualTo(SPEC.id());
-  }
-
-  @Test
   void rejectsOversizedItemsAndJobsAndNamesTheLimit() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);

@@ -188,9 +188,6 @@ public final class TestNode implements AutoCloseable {
     final Map<String, Journal> journals = new ConcurrentSkipListMap<>();
     final Map<String, LongSupplier> clocks = new ConcurrentSkipListMap<>();
 
-    /** True if some node's release lacks tenant suffixes in job ids. */
-    volatile boolean old;
-
     final Set<String> cut = ConcurrentHashMap.newKeySet();
 
     private Journal of(String peer) throws IOException {
@@ -234,16 +231,6 @@ public final class TestNode implements AutoCloseable {
               .filter(entry -> !entry.getKey().equals(self) && !cut.contains(entry.getKey()))
               .map(entry -> entry.getValue().getAsLong())
               .toList();
-        }
-
-        @Override
-        public boolean supportTenantIds() {
-          return !old;
-        }
-
-        @Override
-        public boolean supportFinishBy() {
-          return !old;
         }
 
         @Override

@@ -42,14 +42,8 @@ final class SiteGaps {
     int missing = report.getExpectedNodeMinutes() - report.getNodeMinutes();
     if (missing > 0) {
       List<String> names = report.getMissingNodesList();
-      boolean old =
-          owners.nodesAt(site).stream().filter(node -> !node.reports()).count() >= missing;
       String reason =
-          "%d of %d nodes did not report%s"
-              .formatted(
-                  missing,
-                  report.getExpectedNodeMinutes(),
-                  old ? "; release 0.2 sends no reports" : "");
+          "%d of %d nodes did not report".formatted(missing, report.getExpectedNodeMinutes());
       add(report.getMinute(), names, reason);
     }
   }
@@ -98,12 +92,8 @@ final class SiteGaps {
 
   /** Returns the reason why a site sends nothing now, or {@code otherwise} if it should. */
   static String whySilent(String site, ReportOwners owners, String otherwise) {
-    List<ReportingNode> nodes = owners.nodesAt(site);
-    if (nodes.stream().anyMatch(ReportingNode::answers)) {
-      return otherwise;
-    }
-    return nodes.stream().anyMatch(ReportingNode::present)
-        ? "the site runs release 0.2, which sends no reports"
+    return owners.nodesAt(site).stream().anyMatch(ReportingNode::present)
+        ? otherwise
         : "the site is away";
   }
 }

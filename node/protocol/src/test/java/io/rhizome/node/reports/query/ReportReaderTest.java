@@ -45,7 +45,7 @@ class ReportReaderTest implements ReportReader.Holders {
 
   private static ReportingNode node(String name, String site) {
     NodeId id = NodeId.ofPublicKey(name.getBytes(StandardCharsets.UTF_8));
-    return new ReportingNode(id, name, site, "", true, true, false);
+    return new ReportingNode(id, name, site, "", true, false);
   }
 
   /** Asks for a site of two nodes, which are its only holders: the asking node keeps nothing. */
@@ -54,7 +54,7 @@ class ReportReaderTest implements ReportReader.Holders {
     ReportOwners owners =
         new ReportOwners(
             List.of(
-                new ReportingNode(self, "self", "here", "", true, false, false),
+                new ReportingNode(self, "self", "here", "", false, false),
                 node("one", "there"),
                 node("two", "there")),
             (from, to) -> metered);

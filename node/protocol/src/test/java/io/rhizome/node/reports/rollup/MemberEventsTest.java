@@ -21,17 +21,17 @@ class MemberEventsTest {
     return NodeId.ofPublicKey(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Shows a view for ten seconds, in which this node is the only one that can be an owner. */
+  /** Shows a view for ten seconds, in which this node is one of the two owners of its region. */
   private List<String> see(boolean present, long incarnation) {
     ReportOwners owners =
         new ReportOwners(
             List.of(
-                new ReportingNode(id("self"), "self", "ship", "", true, true, false),
-                new ReportingNode(id("near"), "near", "ship", "", present, false, false),
-                new ReportingNode(id("far"), "far", "port", "", present, false, false),
-                new ReportingNode(id("steady"), "steady", "port", "", true, false, false)),
+                new ReportingNode(id("self"), "self", "ship", "", true, true),
+                new ReportingNode(id("near"), "near", "ship", "", present, true),
+                new ReportingNode(id("far"), "far", "port", "land", present, true),
+                new ReportingNode(id("steady"), "steady", "port", "land", true, true)),
             (from, to) -> false,
-            new ReportOwners.Fleet(false, leaves::contains, leaves::contains, node -> false));
+            new ReportOwners.Fleet(leaves::contains, leaves::contains, node -> false));
     List<String> events = new ArrayList<>();
     for (int second = 0; second < 10; second++) {
       nowMillis += 1_000;

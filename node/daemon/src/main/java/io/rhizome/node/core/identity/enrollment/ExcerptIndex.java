@@ -29,7 +29,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * An index of one version of a protected policy, from which excerpts are cut. Each is a {@link
@@ -40,8 +39,7 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>those whose origin is large, or has a mesh key, as the founding does;
- *   <li>those that an operator wrote in one proposal with other kinds, which may be secret;
- *   <li>those of nodes of release 0.4, which show none.
+ *   <li>those that an operator wrote in one proposal with other kinds, which may be secret.
  * </ul>
  */
 public final class ExcerptIndex {
@@ -66,13 +64,8 @@ public final class ExcerptIndex {
   /** What every excerpt has. */
   private final PolicyImage common;
 
-  /**
-   * Reads all admissions.
-   *
-   * @param older the nodes that run release 0.4
-   */
-  ExcerptIndex(
-      PolicyImage whole, FleetExcerpts.Rules rules, List<NodeId> voters, Set<NodeId> older) {
+  /** Reads all admissions. */
+  ExcerptIndex(PolicyImage whole, FleetExcerpts.Rules rules, List<NodeId> voters) {
     this.whole = whole;
     PolicySnapshot policy = whole.snapshot();
     policy
@@ -96,14 +89,9 @@ public final class ExcerptIndex {
             shared.add(key);
           }
         });
-    older.forEach(node -> shared.add(EnrollmentKind.NODE.key(node)));
-    shared.retainAll(sites.keySet());
-    // A leaf follows all members while its site or the core has an older node.
-    Set<String> olderSites = older.stream().map(this::siteOf).collect(Collectors.toSet());
     boolean fits = summary.length() <= PolicyLimits.MAX_BODY_BYTES;
-    if (fits && leaves.containsAll(olderSites)) {
+    if (fits) {
       servedSites.addAll(leaves);
-      servedSites.removeAll(olderSites);
     }
     PolicyImage kept = whole.select(key -> !PolicyExcerpt.mayLack(key.kind()) && !isFar(key));
     common = kept.withMissing(marks(policy, fits ? summary : "{}"));

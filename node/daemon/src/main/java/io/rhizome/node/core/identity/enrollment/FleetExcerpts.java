@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.enrollment;
 
-import io.rhizome.gossip.Member;
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -14,16 +12,12 @@ import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the {@link ExcerptIndex} of the newest policy, which all leaves share. Thread-safe. */
 public final class FleetExcerpts {
   private final Rules rules;
   private final Supplier<List<NodeId>> voters;
-  private final Supplier<MembershipView> membership;
-  private long viewVersion = -1;
-  private Set<NodeId> older = Set.of();
   private @Nullable Built built;
 
   /**
@@ -36,20 +30,18 @@ public final class FleetExcerpts {
       Function<PolicySnapshot, Predicate<String>> leaves,
       Function<PolicySnapshot, SortedMap<String, List<String>>> waveEnds) {}
 
-  private record Built(long version, List<NodeId> voters, Set<NodeId> older, ExcerptIndex index) {}
+  private record Built(long version, List<NodeId> voters, ExcerptIndex index) {}
 
-  public FleetExcerpts(
-      Rules rules, Supplier<List<NodeId>> voters, Supplier<MembershipView> membership) {
+  public FleetExcerpts(Rules rules, Supplier<List<NodeId>> voters) {
     this.rules = rules;
     this.voters = voters;
-    this.membership = membership;
   }
 
   /** Returns the index of a policy; empty unless that is whole and protected. */
   public Optional<ExcerptIndex> of(PolicyImage policy) {
     PolicySnapshot snapshot = policy.snapshot();
     return snapshot.isProtected() && !snapshot.isExcerpt() && !policy.origins().isEmpty()
-        ? Optional.of(index(policy, voters.get(), membership.get()))
+        ? Optional.of(index(policy, voters.get()))
         : Optional.empty();
   }
 
@@ -66,8 +58,8 @@ public final class FleetExcerpts {
 
   /**
    * Cuts a whole, protected policy to the form that a node holds. The node cannot see why a voter
-   * gave it the admission of a far node, such as one of release 0.4, so it keeps those that it has.
-   * A policy from {@link #cutForSite} only loses the certificates of other nodes.
+   * gave it the admission of a far node, so it keeps those that it has. A policy from {@link
+   * #cutForSite} only loses the certificates of other nodes.
    */
   public PolicyImage cutLike(PolicySnapshot held, PolicyImage delivered, NodeId node) {
     if (delivered.snapshot().isExcerpt()) {
@@ -75,8 +67,7 @@ public final class FleetExcerpts {
     }
     if (held.lacksFarNodes()) {
       // This index is not kept, because it holds all admissions.
-      ExcerptIndex index =
-          new ExcerptIndex(delivered, rules, voters.get(), findOlder(membership.get()));
+      ExcerptIndex index = new ExcerptIndex(delivered, rules, voters.get());
       if (index.serves(node)) {
         Set<ResourceKey> admissions = Set.copyOf(held.list(EnrollmentKind.NODE.text()).keySet());
         return index.excerptFor(node).withMissing(delivered.select(admissions::contains));
@@ -85,25 +76,10 @@ public final class FleetExcerpts {
     return held.isExcerpt() ? new PolicyExcerpt(node).of(delivered) : delivered;
   }
 
-  private static Set<NodeId> findOlder(MembershipView view) {
-    return view.members().values().stream()
-        .filter(member -> !member.relaying().ranksDuties())
-        .map(Member::id)
-        .collect(Collectors.toSet());
-  }
-
-  private synchronized ExcerptIndex index(
-      PolicyImage policy, List<NodeId> voting, MembershipView view) {
-    if (view.version() != viewVersion) {
-      viewVersion = view.version();
-      older = findOlder(view);
-    }
+  private synchronized ExcerptIndex index(PolicyImage policy, List<NodeId> voting) {
     long version = policy.snapshot().version();
-    if (built == null
-        || built.version() != version
-        || !built.voters().equals(voting)
-        || !built.older().equals(older)) {
-      built = new Built(version, voting, older, new ExcerptIndex(policy, rules, voting, older));
+    if (built == null || built.version() != version || !built.voters().equals(voting)) {
+      built = new Built(version, voting, new ExcerptIndex(policy, rules, voting));
     }
     return built.index();
   }

@@ -3,7 +3,6 @@ package io.rhizome.node.core.mesh.link;
 
 import io.grpc.MethodDescriptor;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
-import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
 import io.rhizome.mesh.v1.DirectoryServiceGrpc;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
@@ -82,8 +81,7 @@ public final class BackgroundTraffic {
         JobExchangeGrpc.getGetProgressMethod().getFullMethodName(),
         JobQuoteServiceGrpc.SERVICE_NAME),
     LOAD(ForwardServiceGrpc.getGetLoadMethod().getFullMethodName()),
-    OVERVIEW(
-        ActivityServiceGrpc.SERVICE_NAME, RollupServiceGrpc.getGetLiveMethod().getFullMethodName()),
+    OVERVIEW(RollupServiceGrpc.getGetLiveMethod().getFullMethodName()),
     REPORTS(
         RollupServiceGrpc.SERVICE_NAME,
         DriftPeerServiceGrpc.SERVICE_NAME,

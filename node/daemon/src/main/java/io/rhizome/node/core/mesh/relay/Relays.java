@@ -191,7 +191,7 @@ public final class Relays implements AutoCloseable {
   private boolean invite(NodeId target, RelayTicket ticket) {
     MembershipView view = membership.get();
     Member member = view.members().get(target);
-    if (member == null || !member.relaying().supported() || target.equals(self)) {
+    if (member == null || target.equals(self)) {
       return false;
     }
     boolean mayDial = PeerPaths.relays(view, member).isEmpty();

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
@@ -175,10 +174,7 @@ public final class GrpcPolicySource implements PolicySource {
             PolicyCodec.image(answer.getImage().toByteArray())
                 .snapshot()
                 .get(key.kind(), key.name()),
-        failure ->
-            Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-                ? new UnsupportedOperationException(failure)
-                : PolicyErrors.fromStatus(failure));
+        PolicyErrors::fromStatus);
   }
 
   /** Receives one voter's policy feed. */

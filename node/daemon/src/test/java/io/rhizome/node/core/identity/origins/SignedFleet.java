@@ -3,7 +3,6 @@ package io.rhizome.node.core.identity.origins;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Bytes;
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinStatement;
 import io.rhizome.node.core.fleet.WaveSites;
@@ -103,8 +102,7 @@ public final class SignedFleet {
   }
 
   public FleetExcerpts excerpts(Supplier<List<NodeId>> voters) {
-    return new FleetExcerpts(
-        RULES, voters, () -> new MembershipView(office.nodeId(), 0, new TreeMap<>()));
+    return new FleetExcerpts(RULES, voters);
   }
 
   public PolicyImage excerptFor(Identity node) {

@@ -13,7 +13,6 @@ import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.Bytes;
@@ -66,7 +65,6 @@ final class LeafFeedTest {
       InProcessChannelBuilder.forName("leaf-feed").directExecutor().build();
   private final Disk disk = new Disk();
   private volatile boolean atLeaf = true;
-  private volatile boolean voterOnlyStreams;
   private Server server;
   private FollowerPolicyStore leaf;
 
@@ -101,10 +99,6 @@ final class LeafFeedTest {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      if (voterOnlyStreams && call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-        call.close(Status.UNIMPLEMENTED, new Metadata());
-        return new ServerCall.Listener<>() {};
-      }
       return Contexts.interceptCall(
           Context.current().withValue(CallingPeer.KEY, LEAF), call, headers, next);
     }
@@ -210,12 +204,6 @@ final class LeafFeedTest {
     assertThat(withToken().resources()).doesNotContainKey(TOKEN);
     server.shutdownNow();
     assertThatThrownBy(this::withToken).hasMessageContaining("no voter answers");
-  }
-
-  @Test
-  void findsATokenAtAVoterOfAnEarlierRelease() {
-    voterOnlyStreams = true;
-    assertThat(withToken()).isEqualTo(voter.snapshot());
   }
 
   private PolicySnapshot withToken() {

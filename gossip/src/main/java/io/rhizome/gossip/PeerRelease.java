@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip;
+
+/**
+ * The release of a member, as far as its gossip protocol tells. Code that depends on what a member
+ * can do asks here, by the name of that capability.
+ */
+public enum PeerRelease {
+  /** Releases 0.1 to 0.4. Such a member is heard in gossip, so that operators can be told of it. */
+  BEFORE_0_5,
+  SINCE_0_5;
+
+  /** The newest gossip protocol of release 0.5, and of this one. */
+  public static final int PROTOCOL = 4;
+
+  /** Returns the release of a member from the newest protocol in its alive record. */
+  public static PeerRelease ofProtocol(int protocolMax) {
+    return protocolMax < PROTOCOL ? BEFORE_0_5 : SINCE_0_5;
+  }
+
+  /** True if the member may run beside this release. */
+  public boolean isSupported() {
+    return this != BEFORE_0_5;
+  }
+
+  /** True if it seals gossip with a key for each pair of nodes, and false if with the mesh key. */
+  public boolean hasPairKeys() {
+    return this != BEFORE_0_5;
+  }
+
+  /** True if it verifies who signed policy, as each voter of a protected mesh must. */
+  public boolean verifiesPolicy() {
+    return this != BEFORE_0_5;
+  }
+}
