@@ -116,6 +116,9 @@ install_clients_and_engines() {
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0 \
     pyzmq==27.3.0 gymnasium==1.4.0
+  python3 -m venv "$work/tables"
+  "$work/tables/bin/pip" install --quiet --no-compile --disable-pip-version-check \
+    -r node/cli/src/main/resources/convert/tables.txt
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
@@ -142,6 +145,7 @@ begin_preparing() {
   [ -z "$preparing$prepared" ] || return 0
   export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
+  export RHIZOME_TABLES_PYTHON="$work/tables/bin/python"
   export RHIZOME_ZMQ_PYTHON="$work/venv/bin/python"
   export RHIZOME_GYMNASIUM_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"

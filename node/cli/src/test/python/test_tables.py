@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import convert
+import estimators
 import joblib
 import lightgbm
 import numpy
@@ -37,10 +38,13 @@ def light_trees() -> Any:
 
 
 class TablesTest(unittest.TestCase):
-    def convert(self, model: Any) -> tuple[Job, dict[str, Any]]:
+    def convert(self, model: Any, samples: str = "") -> tuple[Job, dict[str, Any]]:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         job = Job(folder / "model.joblib", folder, trusts_code=True, takes_any_version=False)
         joblib.dump(model, job.source)
+        if samples:
+            job.samples = folder / "rows.csv"
+            job.samples.write_text(samples)
         return job, convert.run("pickle", job)
 
     def check(self, model: Any, table: Any = NUMBERS, target: Any = PROGRESS) -> None:
@@ -93,6 +97,19 @@ class TablesTest(unittest.TestCase):
     def test_classifiers_vote(self) -> None:
         voters = [("deep", forest()), ("flat", forest().set_params(max_depth=2))]
         self.check(ensemble.VotingClassifier(voters, voting="soft"), NUMBERS, STAGES)
+
+    def test_the_users_rows_are_found_by_their_header(self) -> None:
+        model = linear_model.Ridge().fit(NUMBERS[["age", "bmi"]], PROGRESS)
+        notes = self.convert(model, "id;bmi;age\na;21,5;30\nb;n/a;40\n")[1]["notes"]
+        self.assertEqual(notes, ["2 rows of --samples are compared; the original refuses 1 of them"])
+        self.assertIn("a column named 'bmi'", self.convert(model, "age\n30\n")[1]["message"])
+
+    def test_a_compressed_pickle_tells_its_release(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "model"
+        for compression in (0, "zlib", "gzip", "bz2", "xz", "lzma"):
+            for protocol in (2, 5):
+                joblib.dump({"_sklearn_version": "1.4.1.post1"}, file, compression, protocol)
+                self.assertEqual(estimators.release_that_saved(file), "1.4.1.post1")
 
     def test_the_model_in_a_dict_is_named(self) -> None:
         self.assertIn("save the entry 'model'", self.convert({"version": 1, "model": forest()})[1]["message"])

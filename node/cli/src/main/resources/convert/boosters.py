@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates the trees of XGBoost, LightGBM and scikit-learn's histogram-based boosting to ONNX.
+"""Translates the trees of XGBoost, LightGBM and scikit-learn to ONNX.
 
 onnxmltools is not used, because release 1.16 fails for XGBoost's named columns and for its booster DART.
 """
 
+import copy
+import functools
 import json
 from collections import defaultdict
 from typing import Any
 
 import numpy
-from graphs import DOUBLE, FLOAT, INT64, Block, Graph
+from columns import is_missing, kind_of, library_of
+from graphs import DOUBLE, FLOAT, Block, Graph
 from job import UnsupportedError
 from onnx import numpy_helper
 
@@ -35,6 +38,7 @@ LIGHTGBM_LINKS = {
     "gamma": "Exp",
     "tweedie": "Exp",
 }
+FORESTS = ("DecisionTree", "ExtraTree", "RandomForest")
 
 
 class Trees:
@@ -97,41 +101,54 @@ class Trees:
         for key, element in entry.items():
             self.attributes["nodes_" + key].append(element)
 
-    def predict(self, graph: Graph, features: Block) -> str:
-        """Adds the trees to a graph, and returns their prediction, [rows, targets]."""
+    def splits(self) -> set[tuple[str, int, float]]:
+        """Returns the mode, feature and value of each test."""
+        nodes = zip(*(self.attributes["nodes_" + key] for key in ("modes", "featureids", "values")), strict=True)
+        return {node for node in nodes if node[0] != "LEAF"}
+
+    def with_thresholds(self, moved: dict[tuple[int, float], float]) -> "Trees":
+        """Returns a copy with other thresholds, given by feature and present threshold."""
+        nodes = zip(self.attributes["nodes_featureids"], self.attributes["nodes_values"], strict=True)
+        other = copy.copy(self)
+        other.attributes = self.attributes | {"nodes_values": [moved.get(node, node[1]) for node in nodes]}
+        return other
+
+    def sum_leaves(self, graph: Graph, features: Block) -> str:
+        """Adds the trees to a graph, and returns their sums, [rows, targets]."""
         values = features.name
         if self.zero_is_missing:
             number = float if features.type == DOUBLE else numpy.float32
             zero = graph.apply("Equal", values, graph.constant(0, number))
             values = graph.apply("Where", zero, graph.constant(numpy.nan, number), values)
-        attributes: dict[str, Any] = dict(self.attributes)
-        if features.type == DOUBLE:
-            attributes["nodes_values_as_tensor"] = numpy_helper.from_array(numpy.array(attributes.pop("nodes_values")))
-        elif self.threshold_type == DOUBLE:
-            attributes["nodes_values"] = [float(round_down(value)) for value in attributes["nodes_values"]]
-        sums = graph.apply(
-            "TreeEnsembleRegressor",
-            values,
-            domain="ai.onnx.ml",
-            n_targets=self.targets,
-            base_values=self.base,
-            **attributes,
-        )
-        return graph.apply(self.link, sums)
+        attributes: dict[str, Any] = {**self.attributes, "base_values": self.base}
+        for key in ("nodes_values", "target_weights", "base_values") if features.type == DOUBLE else ():
+            attributes[key + "_as_tensor"] = numpy_helper.from_array(numpy.array(attributes.pop(key), float))
+        sums = graph.apply("TreeEnsembleRegressor", values, domain="ai.onnx.ml", n_targets=self.targets, **attributes)
+        return graph.apply("Cast", sums, to=DOUBLE)
 
-    def encode(self, graph: Graph, feature: int, column: Block) -> Block:
-        """Replaces a category by its code. An unknown one counts as missing."""
-        known = self.categories[feature]
-        if isinstance(known[0], str):
-            keys, values = {"keys_strings": known}, column.name
-        else:
-            keys, values = {"keys_floats": [float(key) for key in known]}, graph.join([column], FLOAT).name
-        codes = graph.apply(
-            "LabelEncoder", values, domain="ai.onnx.ml", values_int64s=range(len(known)), default_int64=-1, **keys
-        )
-        unknown = graph.apply("Less", codes, graph.constant(0, numpy.int64))
-        numbers = graph.join([Block(codes, INT64, 1)], FLOAT).name
-        return Block(graph.apply("Where", unknown, graph.constant(numpy.nan, numpy.float32), numbers), FLOAT, 1)
+
+@functools.lru_cache(maxsize=8)
+def read(model: Any) -> Trees | None:
+    """Returns None if the model is not one of trees."""
+    kind = kind_of(model)
+    if library_of(model) == "lightgbm":
+        return read_lightgbm(getattr(model, "booster_", model))
+    if library_of(model) == "xgboost":
+        missing = getattr(model, "missing", numpy.nan)
+        if not is_missing(missing) and missing != 0:
+            raise UnsupportedError(f"XGBoost's setting missing={missing} is not supported")
+        trees = read_xgboost(best_rounds(booster_of(model)))
+        trees.zero_is_missing = missing == 0
+        return trees
+    if kind.startswith("HistGradient"):
+        return read_histogram_boosting(model)
+    if kind.startswith("GradientBoosting") and model.init in (None, "zero"):
+        return read_gradient_boosting(model)
+    return read_forest(model) if kind.startswith(FORESTS) else None
+
+
+def booster_of(model: Any) -> Any:
+    return model.get_booster() if hasattr(model, "get_booster") else model
 
 
 def best_rounds(booster: Any) -> Any:
@@ -251,6 +268,9 @@ def add_lightgbm_tree(trees: Trees, root: dict[str, Any], target: int, share: fl
             left, right = trees.add_split(node, "BRANCH_EQ", feature, str(threshold).split("||"), False)
         else:
             trees.zero_is_missing |= own["missing_type"] == "Zero"
+            if -2e-35 < threshold < 0:
+                # LightGBM reads a value on this threshold as 0.
+                threshold = numpy.nextafter(threshold, -1)
             # A feature that was never missing in training reads a missing value as 0.
             missing_left = threshold >= 0 if own["missing_type"] == "None" else own["default_left"]
             left, right = trees.add_split(node, "BRANCH_LEQ", feature, [threshold], missing_left)
@@ -261,7 +281,6 @@ def read_histogram_boosting(model: Any) -> Trees:
     """skl2onnx leaves out the categories and the link of a Poisson or gamma loss, and rounds thresholds up."""
     trees = Trees(model.n_features_in_, model.n_trees_per_iteration_)
     trees.base = numpy.ravel(model._baseline_prediction).tolist()
-    trees.names = [str(name) for name in getattr(model, "feature_names_in_", [])]
     trees.classifies = hasattr(model, "classes_")
     if trees.classifies:
         trees.link = "Sigmoid" if trees.targets == 1 else "Softmax"
@@ -289,11 +308,50 @@ def add_histogram_tree(trees: Trees, tree: Any, target: int) -> None:
         pending += [(tree.nodes[own["left"]], left), (tree.nodes[own["right"]], right)]
 
 
-def round_down(threshold: float) -> Any:
-    """Returns the 32-bit threshold that splits numbers as the 64-bit one splits their shortest decimals.
+def read_forest(model: Any) -> Trees:
+    classifies = hasattr(model, "classes_")
+    trees = Trees(model.n_features_in_, int(model.n_classes_) if classifies else model.n_outputs_)
+    trees.classifies = classifies
+    members = getattr(model, "estimators_", [model])
+    for member in members:
+        leaves = member.tree_.value.reshape(-1, trees.targets)
+        if classifies:
+            leaves = leaves / leaves.sum(axis=1, keepdims=True).clip(1e-300)
+        add_plain_tree(trees, member.tree_, leaves / len(members), 0)
+    return trees
 
-    A value such as 26.1 often lies on a threshold, and must not cross it when it is rounded to 32 bits.
-    """
-    with numpy.errstate(over="ignore"):
-        nearest = numpy.float32(threshold)
-    return numpy.nextafter(nearest, numpy.float32(-numpy.inf)) if float(str(nearest)) > threshold else nearest
+
+def read_gradient_boosting(model: Any) -> Trees:
+    trees = Trees(model.n_features_in_, model.estimators_.shape[1])
+    trees.classifies = hasattr(model, "classes_")
+    if trees.classifies:
+        trees.link = "Sigmoid" if trees.targets == 1 else "Softmax"
+    share = 2 if model.loss == "exponential" else 1
+    trees.base = (share * model._raw_predict_init(numpy.zeros((1, trees.features), numpy.float32))[0]).tolist()
+    for (_, target), member in numpy.ndenumerate(model.estimators_):
+        add_plain_tree(trees, member.tree_, share * model.learning_rate * member.tree_.value[:, 0], target)
+    return trees
+
+
+def add_plain_tree(trees: Trees, tree: Any, leaves: Any, first_target: int) -> None:
+    lefts, rights, features = tree.children_left.tolist(), tree.children_right.tolist(), tree.feature.tolist()
+    thresholds = before_rounding(tree.threshold)
+    missing_left = getattr(tree, "missing_go_to_left", [0] * len(lefts))
+    pending = [(0, trees.begin_tree())]
+    while pending:
+        own, node = pending.pop()
+        if lefts[own] < 0:
+            weights = {target: weight for target, weight in enumerate(leaves[own].tolist(), first_target) if weight}
+            trees.add_leaf(node, weights or {first_target: 0})
+            continue
+        left, right = trees.add_split(node, "BRANCH_LEQ", features[own], [thresholds[own]], bool(missing_left[own]))
+        pending += [(lefts[own], left), (rights[own], right)]
+
+
+def before_rounding(thresholds: Any) -> Any:
+    """scikit-learn's plain trees round a value to 32 bits first. Returns the largest values that then go left."""
+    infinity = numpy.float32(numpy.inf)
+    below = thresholds.astype(numpy.float32)
+    below = numpy.where(below > thresholds, numpy.nextafter(below, -infinity), below)
+    middle = (below.astype(float) + numpy.nextafter(below, infinity)) / 2
+    return numpy.where(middle.astype(numpy.float32) > below, numpy.nextafter(middle, -numpy.inf), middle)

@@ -21,6 +21,19 @@ class Block:
     name: str
     type: int
     width: int
+    # True if the last bits depend on the order of additions, or on the machine's logarithm.
+    is_inexact: bool = False
+    # The curve of each inexact column, if it has one.
+    curves: tuple["Curve", ...] = ()
+
+
+@dataclass
+class Curve:
+    """An exact column, and the rising steps after it, each with the position of that column in its input."""
+
+    start: Block
+    column: int
+    steps: list[tuple[Any, int]]
 
 
 class Graph:
@@ -30,6 +43,10 @@ class Graph:
         self.inputs: list[Any] = []
         self.outputs: list[Any] = []
         self.opsets = dict(OPSETS)
+        # The steps that compute in 32 bits although their originals use 64.
+        self.rounding_steps: set[str] = set()
+        # True if the original chooses otherwise among neighbours at the same distance.
+        self.depends_on_ties = False
 
     def add_input(self, name: str, element: int, width: int) -> Block:
         self.inputs.append(helper.make_tensor_value_info(name, element, [None, width]))
@@ -49,12 +66,25 @@ class Graph:
         self.constants.append(numpy_helper.from_array(numpy.array(value, dtype), name))
         return name
 
-    def apply(self, operator: str, *inputs: str, **attributes: Any) -> str:
-        """Adds an operator, and returns its output. `domain` names its set, and `output` the index of the result."""
+    def apply(self, operator: str, *operands: Any, **attributes: Any) -> str:
+        """Adds an operator, and returns its output. `domain` names its set, and `output` the index of the result.
+
+        An operand that is not a name becomes a constant of 64 bits.
+        """
+        inputs = [one if isinstance(one, str) else self.constant(one, float) for one in operands]
         name = f"/{operator}{len(self.nodes)}"
         outputs = [f"{name}/{unused}" for unused in range(attributes.pop("output", 0))] + [name]
         self.nodes.append(helper.make_node(operator, inputs, outputs, name, **attributes))
         return name
+
+    def reduce(self, operation: str, value: str, axis: int = 1) -> str:
+        return self.apply("Reduce" + operation, value, self.constant([axis], numpy.int64))
+
+    def reshape(self, value: str, *row_shape: int) -> str:
+        return self.apply("Reshape", value, self.constant([-1, *row_shape], numpy.int64))
+
+    def columns(self, value: str, positions: Any) -> str:
+        return self.apply("Gather", value, self.constant(positions, numpy.int64), axis=1)
 
     def join(self, blocks: list[Block], element: int) -> Block:
         """Returns the blocks side by side, as numbers of one type."""
@@ -67,9 +97,8 @@ class Graph:
             if column < block.width:
                 if block.width == 1:
                     return block
-                return Block(
-                    self.apply("Gather", block.name, self.constant([column], numpy.int64), axis=1), block.type, 1
-                )
+                curves = block.curves[column : column + 1]
+                return Block(self.columns(block.name, [column]), block.type, 1, block.is_inexact, curves)
             column -= block.width
         raise IndexError("the table has too few columns")
 
@@ -84,11 +113,10 @@ class Graph:
             self.opsets.setdefault(opset.domain, opset.version)
         return [output.name for output in graph.output]
 
-    def save(self, file: Path) -> list[str]:
-        """Writes the model without the inputs that nothing reads, and returns the names of the others."""
+    def save(self, file: Path) -> None:
+        """Writes the model without the inputs that nothing reads."""
         read = {name for node in self.nodes for name in node.input}
         inputs = [given for given in self.inputs if given.name in read]
         graph = helper.make_graph(self.nodes, "model", inputs, self.outputs, self.constants)
         opsets = [helper.make_opsetid(domain, version) for domain, version in self.opsets.items()]
         onnx.save(helper.make_model(graph, opset_imports=opsets, ir_version=IR_VERSION, producer_name="rhizome"), file)
-        return [given.name for given in inputs]

@@ -1,41 +1,83 @@
 # SPDX-License-Identifier: Apache-2.0
 """Translates the steps of a scikit-learn pipeline, one at a time.
 
-skl2onnx translates estimators and most steps of numbers. The steps that read the input columns are written here.
-Imputers and scalers compute in 64 bits: in 32, a scaled value can fall on the other side of a tree's threshold.
+The steps here compute in 64 bits, as their originals do. skl2onnx translates the others, in 32.
 Encoders take columns of any type, and a missing text is the empty text.
 """
 
 import copy
+import dataclasses
 import functools
 import re
 import traceback
 from typing import Any
 
 import numpy
-from columns import branches_of, is_missing, is_selector, kind_of, steps_of
-from graphs import DOUBLE, FLOAT, INT64, OPSETS, STRING, Block, Graph
+from columns import branches_of, is_missing, is_selector, kind_of, steps_of, unseen_after
+from graphs import DOUBLE, FLOAT, INT64, OPSETS, STRING, Block, Curve, Graph
 from job import UnsupportedError
 
 SCALERS = ("StandardScaler", "RobustScaler", "MaxAbsScaler", "MinMaxScaler")
-# The result of these steps jumps at values that occur in the data.
-JUMPING = ("KBinsDiscretizer", "QuantileTransformer")
-# scikit-learn's default pattern for words, in the syntax of ONNX Runtime, whose \w knows only ASCII.
-WORDS = {r"(?u)\b\w\w+\b": r"[\pL\pN_]{2,}", r"(?u)\b\w+\b": r"[\pL\pN_]+"}
-
-
-def has_any(steps: list[Any], kinds: tuple[str, ...]) -> bool:
-    for step in steps:
-        inner = [branch[1] for branch in getattr(step, "transformers_", getattr(step, "transformer_list", []))]
-        if kind_of(step) in kinds or any(has_any(steps_of(branch), kinds) for branch in inner):
-            return True
-    return False
+RISING = (*SCALERS, "FunctionTransformer", "PowerTransformer", "QuantileTransformer")
+# Each curve runs its steps 64 times, on all of their columns.
+MAX_CURVES = 64
+# These round their input to 32 bits in scikit-learn too.
+ROUNDING = ("IsolationForest", "AdaBoostClassifier", "AdaBoostRegressor")
+# In ONNX Runtime, \b and the classes know only ASCII. A pattern for whole words, as the default is, needs no \b.
+WHOLE_WORDS = re.compile(r"\\b(\\w)+(\+|\*|\{\d+,})\\b")
+CLASSES = {r"\w": r"\pL\pN_", r"\d": r"\p{Nd}", r"\s": r"\s\pZ\x0b\x1c-\x1f\x85"}
 
 
 def transform(graph: Graph, steps: list[Any], table: list[Block]) -> list[Block]:
     for step in steps:
+        keeps_columns = kind_of(step) in ("ColumnTransformer", "FeatureUnion") or is_selector(step)
+        is_inexact = not keeps_columns and (rounds_otherwise(step) or any(block.is_inexact for block in table))
+        curves = extend_curves(step, table) if is_inexact else ()
         table = transform_once(graph, step, table)
+        if curves:
+            table = [graph.join(table, DOUBLE)]
+        if is_inexact:
+            table = [dataclasses.replace(block, is_inexact=True, curves=curves) for block in table]
     return table
+
+
+def extend_curves(step: Any, table: list[Block]) -> tuple[Curve, ...]:
+    rises = kind_of(step) in RISING and getattr(step, "func", None) is not numpy.abs
+    is_narrow = sum(block.width for block in table) <= MAX_CURVES
+    if not (rises and is_narrow) or any(block.is_inexact and not block.curves for block in table):
+        return ()
+    before = [one.curves[i] if one.curves else Curve(one, i, []) for one in table for i in range(one.width)]
+    return tuple(Curve(curve.start, curve.column, [*curve.steps, (step, i)]) for i, curve in enumerate(before))
+
+
+def pull_back(curve: Curve, thresholds: Any) -> Any:
+    """Returns the largest values at a curve's start for which the original's steps do not exceed the thresholds."""
+    import sklearn
+
+    def number_at(places: Any) -> Any:
+        return numpy.copysign(numpy.abs(places).view(float), places)
+
+    # Bisects the bits of the numbers, which have their order.
+    high = numpy.full(len(thresholds), 1e300).view(numpy.int64)
+    low = -high
+    for _ in range(64):
+        middle = (low >> 1) + (high >> 1) + (low & high & 1)
+        values = number_at(middle)
+        for step, column in curve.steps:
+            rows = numpy.ones((len(values), getattr(step, "n_features_in_", column + 1)))
+            rows[:, column] = values.clip(1e-300) if getattr(step, "method", "") == "box-cox" else values
+            with sklearn.config_context(assume_finite=True):
+                values = numpy.asarray(getattr(step, "func", step.transform)(rows))[:, column]
+        low, high = numpy.where(values > thresholds, [low, middle], [middle, high])
+    return number_at(low)
+
+
+def rounds_otherwise(step: Any) -> bool:
+    if kind_of(step) == "FunctionTransformer":
+        return step.func not in (numpy.abs, numpy.sqrt)
+    return kind_of(step).startswith(
+        ("PCA", "IncrementalPCA", "TruncatedSVD", "Normalizer", "Power", "Quantile", "Tfidf")
+    )
 
 
 def transform_once(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
@@ -63,7 +105,7 @@ def transform_once(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
     if kind in ("CountVectorizer", "TfidfVectorizer"):
         return [vectorize(graph, step, table[0])]
     if kind == "TfidfTransformer":
-        return [weigh_terms(graph, step, graph.join(table, FLOAT))]
+        return [weigh_terms(graph, step, graph.join(table, DOUBLE))]
     if kind == "PowerTransformer":
         return [raise_to_powers(graph, step, table)]
     if kind == "KNNImputer":
@@ -72,6 +114,15 @@ def transform_once(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
         return rank(graph, step, table)
     if any(block.type == STRING for block in table):
         raise UnsupportedError(f"a {type(step).__name__} of texts is not supported")
+    if kind in ("PCA", "IncrementalPCA", "TruncatedSVD"):
+        return [project(graph, step, graph.join(table, DOUBLE))]
+    if kind == "PolynomialFeatures":
+        return [multiply(graph, step, graph.join(table, DOUBLE))]
+    if kind == "Normalizer":
+        return [scale_rows(graph, step.norm, graph.join(table, DOUBLE))]
+    if kind == "Binarizer":
+        above = graph.apply("Greater", graph.join(table, DOUBLE).name, step.threshold)
+        return [Block(graph.apply("Cast", above, to=DOUBLE), DOUBLE, step.n_features_in_)]
     output = convert_step(graph, step, graph.join(table, FLOAT))[0]
     return [Block(output, FLOAT, step.transform(numpy.ones((1, step.n_features_in_))).shape[1])]
 
@@ -82,9 +133,8 @@ def convert_step(graph: Graph, step: Any, numbers: Block) -> list[str]:
     from skl2onnx.common import data_types, exceptions
 
     keep_paths_of_missing_values()
-    if kind_of(step) == "VotingClassifier":
-        # skl2onnx refuses the default of this setting, which changes no prediction.
-        step = copy.copy(step).set_params(flatten_transform=False)
+    if kind_of(step) not in ROUNDING:
+        graph.rounding_steps.add(type(step).__name__)
     inputs = [("x", data_types.FloatTensorType([None, numbers.width]))]
     options = {"zipmap": False} if hasattr(step, "predict_proba") and hasattr(step, "classes_") else None
     try:
@@ -110,6 +160,35 @@ def keep_paths_of_missing_values() -> None:
 
     for module in (decision_tree, isolation_forest, random_forest):
         module.add_tree_to_attribute_pairs = add_tree
+
+
+def project(graph: Graph, step: Any, block: Block) -> Block:
+    """Keeps the order of the original's operations, so that both round alike."""
+    axes = step.components_.T
+    value = graph.apply("Gemm", block.name, axes)
+    if hasattr(step, "mean_"):
+        value = graph.apply("Sub", value, step.mean_[None] @ axes)
+    if getattr(step, "whiten", False):
+        value = graph.apply("Div", value, numpy.sqrt(step.explained_variance_).clip(numpy.finfo(float).eps))
+    return Block(value, DOUBLE, axes.shape[1])
+
+
+def multiply(graph: Graph, step: Any, block: Block) -> Block:
+    """Multiplies the factors of each term. A column of ones fills up the terms of a lower degree."""
+    padded = graph.apply("Pad", block.name, graph.constant([0, 0, 0, 1], numpy.int64), 1)
+    degree = step.powers_.sum(axis=1).max()
+    terms = [numpy.repeat(range(block.width + 1), [*powers, degree - powers.sum()]) for powers in step.powers_]
+    factors = [graph.columns(padded, positions) for positions in numpy.transpose(terms)[::-1]]
+    return Block(functools.reduce(functools.partial(graph.apply, "Mul"), factors), DOUBLE, len(terms))
+
+
+def scale_rows(graph: Graph, norm: str, block: Block) -> Block:
+    if norm == "l2":
+        size = graph.apply("Sqrt", graph.reduce("SumSquare", block.name))
+    else:
+        size = graph.reduce("Sum" if norm == "l1" else "Max", graph.apply("Abs", block.name))
+    divisor = graph.apply("Where", graph.apply("Less", size, 10 * numpy.finfo(float).eps), 1, size)
+    return Block(graph.apply("Div", block.name, divisor), DOUBLE, block.width)
 
 
 def raise_to_powers(graph: Graph, step: Any, table: list[Block]) -> Block:
@@ -173,6 +252,9 @@ def impute(graph: Graph, imputer: Any, table: list[Block]) -> list[Block]:
     filled, flags = [], []
     for index, usual in enumerate(imputer.statistics_):
         column = graph.select(table, index)
+        if column.type == INT64 and is_missing(imputer.missing_values) and not imputer.add_indicator:
+            filled.append(column)
+            continue
         if column.type == STRING:
             empty = "" if is_missing(imputer.missing_values) else imputer.missing_values
             absent = graph.apply("Equal", look_up(graph, column, [empty]), graph.constant(0, numpy.int64))
@@ -234,13 +316,14 @@ def restore_target(graph: Graph, step: Any, block: Block) -> Block:
 
 def look_up(graph: Graph, column: Block, known: list[Any]) -> str:
     """Returns the position of each value among the known ones, or -1."""
-    if column.type == STRING:
-        values, keys = column.name, {"keys_strings": ["" if is_missing(key) else key for key in known]}
-        return graph.apply(
-            "LabelEncoder", values, domain="ai.onnx.ml", values_int64s=range(len(known)), default_int64=-1, **keys
-        )
-    values = graph.join([column], FLOAT).name
-    numbers = graph.constant([numpy.nan if is_missing(key) else key for key in known], numpy.float32)
+    if column.type in (STRING, INT64):
+        absent, attribute = ("", "keys_strings") if column.type == STRING else (-(2**63), "keys_int64s")
+        # A missing text and the empty text share one key, which stands for the first of them.
+        codes = {absent if is_missing(key) else key: place for place, key in reversed(list(enumerate(known)))}
+        lists = {attribute: [type(absent)(key) for key in codes], "values_int64s": list(codes.values())}
+        return graph.apply("LabelEncoder", column.name, domain="ai.onnx.ml", default_int64=-1, **lists)
+    values = graph.join([column], DOUBLE).name
+    numbers = graph.constant([numpy.nan if is_missing(key) else key for key in known], float)
     both_missing = graph.apply("And", graph.apply("IsNaN", values), graph.apply("IsNaN", numbers))
     equal = graph.apply("Cast", graph.apply("Or", graph.apply("Equal", values, numbers), both_missing), to=INT64)
     places = graph.apply("MatMul", equal, graph.constant([[place + 1] for place in range(len(known))], numpy.int64))
@@ -259,7 +342,7 @@ def encode(graph: Graph, encoder: Any, table: list[Block]) -> Block:
     for index, categories in enumerate(encoder.categories_):
         column = graph.select(table, index)
         known = categories.tolist()
-        unknown = "\0" if column.type == STRING else 1 + max((key for key in known if not is_missing(key)), default=0)
+        unknown = "\0" if column.type == STRING else unseen_after(known, 0)
         # Position -1 selects the last row.
         values = known if refuses_unknown else [*known, unknown]
         rows = numpy.array([[others[0] for others in encoder.categories_]] * len(values), object)
@@ -315,7 +398,7 @@ def vectorize(graph: Graph, vectorizer: Any, text: Block) -> Block:
     )
     if vectorizer.binary:
         counts = graph.apply("Min", counts, graph.constant(1, numpy.float32))
-    block = Block(counts, FLOAT, len(grams))
+    block = graph.join([Block(counts, FLOAT, len(grams))], DOUBLE)
     return weigh_terms(graph, vectorizer, block) if kind_of(vectorizer) == "TfidfVectorizer" else block
 
 
@@ -328,13 +411,28 @@ def split_words(graph: Graph, vectorizer: Any, text: Block) -> str:
     texts = graph.apply("Reshape", text.name, graph.constant([-1], numpy.int64))
     if vectorizer.lowercase:
         texts = graph.apply("StringNormalizer", texts, case_change_action="LOWER", locale="C.UTF-8")
-    pattern = WORDS.get(vectorizer.token_pattern, vectorizer.token_pattern.removeprefix("(?u)"))
+    pattern = translate_pattern(vectorizer.token_pattern)
     graph.opsets["com.microsoft"] = 1
     words = graph.apply(
         "Tokenizer", texts, domain="com.microsoft", mark=0, mincharnum=1, pad_value="", tokenexp=pattern
     )
     rows = graph.apply("Shape", text.name)
     return graph.apply("Concat", words, graph.apply("Expand", graph.constant([[""]], object), rows), axis=1)
+
+
+def translate_pattern(pattern: str) -> str:
+    """Gives the classes of characters the meaning that they have in Python."""
+
+    def widen(found: re.Match[str]) -> str:
+        part = found[0]
+        if part.startswith("["):
+            return re.sub(r"\\.", lambda escape: CLASSES.get(escape[0], escape[0]), part)
+        return f"[{'^' * part.isupper()}{CLASSES[part.lower()]}]" if part.lower() in CLASSES else part
+
+    pattern = pattern.removeprefix("(?u)")
+    if WHOLE_WORDS.fullmatch(pattern):
+        pattern = pattern[2:-2]
+    return pattern[4:] if pattern.startswith("(?a)") else re.sub(r"\\.|\[(?:\\.|[^]])+]", widen, pattern)
 
 
 def move_zeros_back(graph: Graph, numbers: str) -> str:
@@ -347,11 +445,8 @@ def move_zeros_back(graph: Graph, numbers: str) -> str:
 def weigh_terms(graph: Graph, tfidf: Any, counts: Block) -> Block:
     value = counts.name
     if tfidf.sublinear_tf:
-        one = graph.constant(1, numpy.float32)
-        logarithm = graph.apply("Log", graph.apply("Max", value, one))
-        value = graph.apply("Add", logarithm, graph.apply("Min", value, one))
+        value = graph.apply("Add", graph.apply("Log", graph.apply("Max", value, 1)), graph.apply("Min", value, 1))
     if tfidf.use_idf:
-        value = graph.apply("Mul", value, graph.constant(tfidf.idf_, numpy.float32))
-    if tfidf.norm:
-        value = graph.apply("Normalizer", value, domain="ai.onnx.ml", norm=tfidf.norm.upper())
-    return Block(value, FLOAT, counts.width)
+        value = graph.apply("Mul", value, tfidf.idf_)
+    weights = Block(value, DOUBLE, counts.width)
+    return scale_rows(graph, tfidf.norm, weights) if tfidf.norm else weights

@@ -88,6 +88,17 @@ public final class Tensors {
     return ordered;
   }
 
+  /** Checks that an input of any type and shape has the data for them. */
+  public static void requireWellFormed(Tensor input) throws InferenceException {
+    String fault =
+        input.shape().stream().anyMatch(size -> size < 0)
+            ? "a dimension is negative"
+            : malformed(input);
+    if (fault != null) {
+      throw invalid("input '" + shown(input.name()) + "': " + fault);
+    }
+  }
+
   /** Checks the names of wanted outputs; {@code INVALID_ARGUMENT} names an unknown one. */
   public static void requireOutputs(List<TensorSpec> specs, List<String> wanted)
       throws InferenceException {
@@ -126,18 +137,22 @@ public final class Tensors {
     if (!spec.accepts(tensor.shape())) {
       return "expected shape " + spec.shape() + ", got " + shown(tensor.shape().toString());
     }
+    return malformed(tensor);
+  }
+
+  private static @Nullable String malformed(Tensor tensor) {
     long elements;
     long bytes;
     try {
       elements = elements(tensor.shape());
-      bytes = Math.multiplyExact(elements, (long) spec.datatype().elementBytes());
+      bytes = Math.multiplyExact(elements, (long) tensor.datatype().elementBytes());
     } catch (ArithmeticException e) {
       return "shape " + tensor.shape() + " has more elements than fit in memory";
     }
     if (elements > Integer.MAX_VALUE || bytes > Integer.MAX_VALUE) {
       return "shape " + tensor.shape() + " is too large, at most 2147483647 bytes are allowed";
     }
-    if (spec.datatype() == Datatype.BYTES) {
+    if (tensor.datatype() == Datatype.BYTES) {
       return malformedStrings(tensor.data(), elements);
     }
     int have = tensor.data().remaining();

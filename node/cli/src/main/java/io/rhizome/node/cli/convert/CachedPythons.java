@@ -31,9 +31,6 @@ final class CachedPythons {
 
   private static final String UV = "uv==0.13.15";
 
-  /** The releases for which all pinned packages have wheels. uv downloads one if it finds none. */
-  private static final String PYTHON_VERSIONS = ">=3.11,<3.14";
-
   /** Marks a complete environment. Its time is that of the last use. */
   private static final String READY = "ready";
 
@@ -72,7 +69,7 @@ final class CachedPythons {
             "installing %s once, into %s (%s)"
                 .formatted(packages.description, folder, packages.size));
         deleteOldest();
-        if (!install(folder, requirements, own)) {
+        if (!install(folder, requirements, PythonPackages.pythonVersions(scikitLearn), own)) {
           FileTrees.delete(folder);
           return Optional.empty();
         }
@@ -82,13 +79,12 @@ final class CachedPythons {
     return Optional.of(interpreter(folder).toString());
   }
 
-  private boolean install(Path folder, String requirements, List<String> own)
+  private boolean install(Path folder, String requirements, String versions, List<String> own)
       throws IOException, InterruptedException {
     String uv = findUv(own);
     FileTrees.delete(folder);
     String inCache = "--directory=" + cache;
-    if (!succeeds(
-        uv, "venv", inCache, "--no-project", "--python", PYTHON_VERSIONS, folder.toString())) {
+    if (!succeeds(uv, "venv", inCache, "--no-project", "--python", versions, folder.toString())) {
       return false;
     }
     String list = Files.writeString(folder.resolve("requirements.txt"), requirements).toString();

@@ -6,6 +6,7 @@ import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.store.Manifest;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -41,6 +42,9 @@ public final class ConversionCheck {
   public static Passed run(
       Conversion conversion, Manifest manifest, Map<String, Path> files, Path folder)
       throws IOException, InterruptedException {
+    if (TableSchema.isIn(manifest)) {
+      return new TableCheck(conversion, manifest).run(files, folder);
+    }
     int requests = 0;
     Path signed = null;
     try (LocalTrial trial = new LocalTrial()) {
@@ -112,8 +116,7 @@ public final class ConversionCheck {
   }
 
   /** The load must not fail for zeros, nor for a difference, which gets a better message here. */
-  private static Manifest withTrialInputs(Manifest model, Example example, Path folder)
-      throws IOException {
+  static Manifest withTrialInputs(Manifest model, Example example, Path folder) throws IOException {
     Path file = folder.resolve(Example.FILE);
     new Example(example.inputs(), List.of(), 0).write(file);
     return model.withFiles(
@@ -144,7 +147,7 @@ public final class ConversionCheck {
         .orElse("a trial input '%s' of the shape %s".formatted(first.name(), first.shape()));
   }
 
-  private static ConfigException failure(String cause) {
+  static ConfigException failure(String cause) {
     return new ConfigException(List.of(cause, "Nothing was pushed. " + ModelFormat.ATTACH));
   }
 }

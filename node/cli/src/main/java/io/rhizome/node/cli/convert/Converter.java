@@ -28,6 +28,11 @@ public final class Converter {
       List.of(
           "boosters.py",
           "columns.py",
+          "formulas.py",
+          "originals.py",
+          "predictors.py",
+          "refusals.py",
+          "table_cases.py",
           "convert.py",
           "estimators.py",
           "exported_programs.py",

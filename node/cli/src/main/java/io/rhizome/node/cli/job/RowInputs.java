@@ -97,6 +97,12 @@ final class RowInputs {
    * request.
    */
   void observe(TextRows.Row row) {
+    if (String.join("", row.cells()).strip().equals("```")) {
+      // It would pass for a row whose values are missing.
+      throw new ConfigException(
+          "%s:%d: is the end of a code block, and no row; delete the line"
+              .formatted(table.name(), row.line()));
+    }
     columnsByInput.forEach(
         (input, columns) -> {
           if (!input.getDatatype().equals(Datatype.BYTES.name())) {
@@ -154,7 +160,7 @@ final class RowInputs {
       case "BYTES" -> contents.addBytesContents(ByteString.copyFromUtf8(row.cells().get(column)));
       case "FP32" -> contents.addFp32Contents((float) number(row, column));
       case "FP64" -> contents.addFp64Contents(number(row, column));
-      case "INT64" -> contents.addInt64Contents(whole(row, column, 1L << 53));
+      case "INT64" -> contents.addInt64Contents(id(row, column));
       case "INT32" -> contents.addIntContents((int) whole(row, column, Integer.MAX_VALUE));
       case "BOOL" -> contents.addBoolContents(whole(row, column, 1) != 0);
       default ->
@@ -173,6 +179,15 @@ final class RowInputs {
         ? Double.NaN
         : numbers.parse(
             cell, row.line(), "column " + Excerpt.of(table.columns().get(column)) + ":");
+  }
+
+  /** Plain digits keep all 64 bits. Any other spelling passes through FP64. */
+  private long id(TextRows.Row row, int column) {
+    try {
+      return Long.parseLong(row.cells().get(column).strip());
+    } catch (NumberFormatException otherSpelling) {
+      return whole(row, column, 1L << 53);
+    }
   }
 
   private long whole(TextRows.Row row, int column, long largest) {

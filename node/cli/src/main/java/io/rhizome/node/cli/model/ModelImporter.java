@@ -7,7 +7,6 @@ import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.servers.LinkedFiles;
 import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.cli.servers.TorchServeArchive;
@@ -15,8 +14,9 @@ import io.rhizome.node.cli.servers.TritonFolder;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.executor.tasks.TaskType;
-import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.api.json.TableFields;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
@@ -43,9 +44,6 @@ final class ModelImporter {
 
   /** A conversion writes the lines of these files into the tokenizer. */
   private static final List<String> VOCABULARIES = List.of("vocab.txt", "merges.txt");
-
-  /** Longer lists of columns are left out, because a manifest has at most 256 KiB. */
-  private static final int MAX_COLUMNS_CHARS = 32 << 10;
 
   @Mixin ModelPublisher publisher = new ModelPublisher();
 
@@ -114,10 +112,15 @@ final class ModelImporter {
       return status;
     }
     Conversion converted = conversion.converter(err).convert(original, work.newFolder());
-    String columns = Json.MAPPER.writeValueAsString(converted.columns());
     LocalModel model = LocalModel.read(converted.folder(), publisher.describesAll());
-    if (!converted.columns().isEmpty() && columns.length() <= MAX_COLUMNS_CHARS) {
-      model = model.withParameters(Map.of(ServedModels.COLUMNS, columns));
+    Path schema = converted.folder().resolve(TableSchema.FILE);
+    if (Files.exists(schema)) {
+      model =
+          model
+              .with(new TreeMap<>(Map.of(TableSchema.FILE, schema)))
+              .withParameters(
+                  TableFields.toParameters(
+                      TableSchema.read(converted.folder()), converted.columns(), model.inputs()));
     }
     return publisher.publishConverted(name, model, converted, work, spec);
   }

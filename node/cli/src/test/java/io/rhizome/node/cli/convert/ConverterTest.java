@@ -169,6 +169,16 @@ class ConverterTest {
   }
 
   @Test
+  void choosesPythonAndNumPyToFitAnOlderRelease() throws Exception {
+    assertThat(PythonPackages.TABLES.requirements("1.4.1.post1"))
+        .contains("numpy==1.")
+        .containsOnlyOnce("pandas==");
+    assertThat(PythonPackages.TABLES.requirements("1.10.0")).doesNotContain("numpy");
+    assertThat(Stream.of("1.2.2", "1.5.1", "").map(PythonPackages::pythonVersions))
+        .containsExactly(">=3.11,<3.12", ">=3.11,<3.13", ">=3.11,<3.14");
+  }
+
+  @Test
   void installsNothingButAReleaseThatAPickleNames() throws Exception {
     assertThat(PythonPackages.TABLES.requirements("1.5\nother-package"))
         .doesNotContain("other-package");

@@ -115,7 +115,20 @@ class RowInputsTest {
   }
 
   @Test
+  void keepsAllDigitsOfALongId() throws IOException {
+    assertThat(
+            items("a\n1152921504606846977\n", "a:INT64[-1,1]")
+                .get(0)
+                .getInputs(0)
+                .getContents()
+                .getInt64ContentsList())
+        .containsExactly((1L << 60) + 1);
+  }
+
+  @Test
   void namesWhatDoesNotFitBeforeAnythingIsSent() {
+    assertThatThrownBy(() -> matrix("city,a,b\nOslo,1,2\n```\n", "a", "b"))
+        .hasMessageContaining("in.csv:3: is the end of a code block");
     assertThatThrownBy(() -> matrix("id,a,b\n1,2,3\n"))
         .hasMessageContaining("has 3 columns")
         .hasMessageContaining("--columns");

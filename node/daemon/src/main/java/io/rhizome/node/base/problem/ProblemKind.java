@@ -36,6 +36,9 @@ public enum ProblemKind {
   GPU_UNUSED(
       Severity.WARNING,
       "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only a notice if the GPU is not set up or has no room"),
+  CONVERSION_OUTDATED(
+      Severity.WARNING,
+      "release 0.5 [converted](conversions.md#tables-of-release-05) a model of tables, whose answers may be wrong"),
   MODEL_UNTRUSTED(Severity.WARNING, "a revoked operator signed a model of the node"),
 
   ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),

@@ -27,12 +27,14 @@ public final class ModelsFeature implements Feature {
   private final LongSupplier nanoClock;
   private final Executor blocking;
   private final Timers timers;
+  private final OutdatedConversions conversions;
 
   public ModelsFeature(ModelsContext node, SitesFeature sites) {
     models = node.models();
     nanoClock = node.runtime()::nanos;
     blocking = node.blocking();
     timers = node.loops().timers();
+    conversions = new OutdatedConversions(models::verifiedFiles, blocking);
     models.onNoGpuRoom(new GpuWatch(models, timers)::reviewLater);
     models.setRevocations(signer -> node.enrolled().current().revoked(signer).isPresent());
     models.setRights(() -> node.enrolled().current().rights(node.id()));
@@ -71,8 +73,11 @@ public final class ModelsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return Stream.concat(
-            models.lost().problem().stream(), GpuWatch.problem(models.gpuFallbacks()).stream())
+    return Stream.of(
+            models.lost().problem().stream(),
+            GpuWatch.problem(models.gpuFallbacks()).stream(),
+            conversions.problems(models.manifests()).stream())
+        .flatMap(problems -> problems)
         .toList();
   }
 }

@@ -60,6 +60,9 @@ public final class ServedModels {
   /** The parameter with the names of an input matrix's columns, as a JSON list. */
   public static final String COLUMNS = "columns";
 
+  /** The parameter with a classifier's labels in the order of its probabilities, as a JSON list. */
+  public static final String CLASSES = "classes";
+
   private static final List<String> EXTENSIONS =
       List.of(
           "binary_tensor_data",
@@ -195,9 +198,29 @@ public final class ServedModels {
               .addVersions(Long.toString(EngineResidency.VERSION))
               .build());
     }
+    return manifestOf(wanted).thenApply(this::metadata);
+  }
+
+  /**
+   * Returns the parameters of the model that a name stands for; fails with a {@link
+   * ModelException}.
+   */
+  public CompletableFuture<Map<String, String>> parameters(String name, String version)
+      throws MalformedException {
+    return parameters(described(name, version));
+  }
+
+  /** Returns a resolved target's parameters. The model of an attached engine has none. */
+  public CompletableFuture<Map<String, String>> parameters(Target wanted) {
+    return isOfEngine(wanted.model())
+        ? CompletableFuture.completedFuture(Map.of())
+        : manifestOf(wanted).thenApply(Manifest::parameters);
+  }
+
+  private CompletableFuture<Manifest> manifestOf(Target wanted) {
     long version =
         wanted.version() == 0 ? names.described(wanted.model(), 0).version() : wanted.version();
-    return manifests.find(wanted.model(), version).thenApply(this::metadata);
+    return manifests.find(wanted.model(), version);
   }
 
   /** Returns whether an attached engine serves the model. */
@@ -252,7 +275,7 @@ public final class ServedModels {
     return metadata.build();
   }
 
-  private static ModelMetadataResponse.TensorMetadata describe(TensorSpec spec) {
+  public static ModelMetadataResponse.TensorMetadata describe(TensorSpec spec) {
     return ModelMetadataResponse.TensorMetadata.newBuilder()
         .setName(spec.name())
         .setDatatype(spec.datatype().name())
@@ -285,9 +308,11 @@ public final class ServedModels {
                 ModelParameter.newBuilder()
                     .setStringValue(models.describeBatching(manifest))
                     .build());
-    String columns = manifest.parameters().get(COLUMNS);
-    if (columns != null) {
-      config.putParameters(COLUMNS, ModelParameter.newBuilder().setStringValue(columns).build());
+    for (String name : List.of(COLUMNS, CLASSES)) {
+      String list = manifest.parameters().get(name);
+      if (list != null) {
+        config.putParameters(name, ModelParameter.newBuilder().setStringValue(list).build());
+      }
     }
     for (TensorSpec spec : manifest.clientInputs()) {
       config.addInput(

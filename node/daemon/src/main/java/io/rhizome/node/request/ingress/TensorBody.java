@@ -8,6 +8,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A request that becomes a {@code ModelInferRequest} of the Open Inference Protocol. */
@@ -15,6 +16,16 @@ public interface TensorBody extends IngressBody {
   /** Returns whether the body names no tensors, so that the model's metadata must supply them. */
   default boolean needsMetadata() {
     return false;
+  }
+
+  /** Returns whether the body may hold records, whose fields the model's parameters name. */
+  default boolean needsParameters() {
+    return false;
+  }
+
+  /** Returns the body to encode for a model with these parameters. */
+  default TensorBody withParameters(Map<String, String> parameters) {
+    return this;
   }
 
   /** Returns whether a version can take the body. If not, another served version is preferred. */

@@ -42,6 +42,7 @@ final class TensorIngress {
   private final RequestSteps steps;
 
   private @Nullable ComposedModel pipeline;
+  private Map<String, String> parameters = Map.of();
   private ModelMetadataResponse metadata = ModelMetadataResponse.getDefaultInstance();
   private byte[] message = NOT_ENCODED;
   private boolean takesTensors = true;
@@ -76,6 +77,7 @@ final class TensorIngress {
         request::admit,
         this::findFarHolders,
         this::findModel,
+        this::findParameters,
         this::encode,
         this::findProtocol,
         this::embedFrame,
@@ -111,6 +113,17 @@ final class TensorIngress {
     }
   }
 
+  private void findParameters() throws MalformedException {
+    if (body.needsParameters()) {
+      Target target = request.target();
+      steps.await(
+          pipeline == null
+              ? parts.served().parameters(target)
+              : parts.served().parameters(target.model(), ""),
+          found -> parameters = found);
+    }
+  }
+
   /** Finds the metadata of the request's version, or moves it to a version that fits the body. */
   private CompletableFuture<ModelMetadataResponse> fittingMetadata() {
     return parts
@@ -143,7 +156,7 @@ final class TensorIngress {
   }
 
   private void encode() throws MalformedException, RefusedException {
-    message = body.encode(request.target(), metadata);
+    message = body.withParameters(parameters).encode(request.target(), metadata);
   }
 
   /** Only a manifest identifies a GGUF model. Requests without a prompt never wait for one. */

@@ -10,6 +10,9 @@ import io.rhizome.node.executor.backend.OptionalInputs;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
+import io.rhizome.node.executor.tables.MethodOutputs;
+import io.rhizome.node.executor.tables.TableRequests;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.executor.tasks.Classifier;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.executor.tasks.ModelTask;
@@ -53,6 +56,7 @@ final class DeclaredSteps implements AutoCloseable {
   private final Reshapes reshapes;
   private final TopClasses topClasses;
   private final OptionalInputs optional;
+  private final @Nullable TableRequests table;
 
   private DeclaredSteps(Manifest manifest, Path directory, ImageMemory memory)
       throws IOException, InferenceException {
@@ -60,6 +64,10 @@ final class DeclaredSteps implements AutoCloseable {
     this.directory = directory;
     this.reshapes = new Reshapes(manifest);
     this.optional = OptionalInputs.of(manifest, directory);
+    this.table =
+        TableSchema.isIn(manifest)
+            ? new TableRequests(TableSchema.read(directory), manifest.inputs())
+            : null;
     this.topClasses = new TopClasses(manifest, directory);
     this.classifier =
         manifest.postprocess().isEmpty()
@@ -142,6 +150,9 @@ final class DeclaredSteps implements AutoCloseable {
    * with {@code INVALID_ARGUMENT}.
    */
   List<Tensor> checkInputs(List<Tensor> given) throws InferenceException {
+    if (table != null && !areEncoded(given)) {
+      return table.toInputs(given);
+    }
     if (!areEncoded(given)) {
       return Tensors.inputs(optional.expected(manifest.inputs(), given), given);
     }
@@ -151,6 +162,9 @@ final class DeclaredSteps implements AutoCloseable {
 
   /** The outputs of the answer to a request with these inputs. */
   List<TensorSpec> outputs(List<Tensor> given) {
+    if (table != null && !areEncoded(given)) {
+      return MethodOutputs.declare(manifest.clientOutputs());
+    }
     return manifest.task() != null && !areEncoded(given)
         ? manifest.outputs()
         : manifest.clientOutputs();
@@ -224,7 +238,8 @@ final class DeclaredSteps implements AutoCloseable {
   List<Tensor> run(List<Tensor> inputs, List<String> wanted, RequestCalls model)
       throws InferenceException {
     if (task == null || !areEncoded(inputs)) {
-      return classify(model.runTensors(inputs), wanted);
+      List<Tensor> outputs = classify(model.runTensors(inputs), wanted);
+      return table == null ? outputs : MethodOutputs.add(outputs, wanted);
     }
     for (Tensor input : inputs) {
       long elements = Tensors.elements(input.shape());

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -13,24 +14,40 @@ import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.store.Datatype;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses a request of KServe's first protocol, {@code {"instances": [...]}}. An instance is one
- * row: the value of the model's only input, or an object with a value for each input.
+ * row: the value of the model's only input, or an object with a value for each input or column.
  */
 public final class InstancesReader {
   private final ModelMetadataResponse model;
   private final Map<String, RawTensor> inputs = new LinkedHashMap<>();
+  private final @Nullable TableFields table;
+
+  /** The position of each named column in the only input. */
+  private final Map<String, Integer> columns;
+
   private long rows;
 
-  private InstancesReader(ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold) {
+  private InstancesReader(
+      ModelMetadataResponse model,
+      @Nullable TableFields table,
+      int maxBytes,
+      InFlightBytes.Hold hold) {
     this.model = model;
+    this.table = table;
+    boolean takesMatrix =
+        model.getInputsCount() == 1
+            && model.getInputs(0).getDatatype().equals(Datatype.FP64.name());
+    this.columns = table != null && takesMatrix ? table.columns() : Map.of();
     for (TensorMetadata input : model.getInputsList()) {
       RawTensor tensor =
           new RawTensor(
@@ -39,6 +56,9 @@ public final class InstancesReader {
               maxBytes,
               hold);
       tensor.beginRows();
+      if (table != null) {
+        tensor.takeCells(!table.words().contains(input.getName()));
+      }
       inputs.put(input.getName(), tensor);
     }
   }
@@ -46,18 +66,23 @@ public final class InstancesReader {
   /**
    * Converts a body to the request for a model.
    *
+   * @param parameters those of the model's manifest
    * @param maxBytes the maximum raw size of a tensor
    * @param hold accounts for the tensors' memory
    */
   public static ModelInferRequest.Builder read(
-      byte[] body, ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold)
+      byte[] body,
+      ModelMetadataResponse model,
+      Map<String, String> parameters,
+      int maxBytes,
+      InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
     if (model.getInputsCount() == 0) {
       throw new MalformedException(
           "model '%s' takes no tensors; call it at /v1/chat/completions"
               .formatted(model.getName()));
     }
-    InstancesReader reader = new InstancesReader(model, maxBytes, hold);
+    InstancesReader reader = new InstancesReader(model, TableFields.of(parameters), maxBytes, hold);
     // A parser keeps a string as characters of two bytes.
     boolean texts =
         model.getInputsList().stream()
@@ -107,7 +132,11 @@ public final class InstancesReader {
         return;
       }
       json.nextToken();
-      RawTensor input = inputs.size() == 1 ? onlyInput() : inputs.get(name);
+      if (columns.size() > 1 && seen.isEmpty() && json.currentToken().isScalarValue()) {
+        readRecord(json);
+        return;
+      }
+      RawTensor input = inputOf(name);
       if (input == null) {
         json.skipChildren();
       } else if (seen.add(input)) {
@@ -119,6 +148,46 @@ public final class InstancesReader {
     if (seen.size() < inputs.size()) {
       throw notOneValueEach();
     }
+  }
+
+  private @Nullable RawTensor inputOf(String field) {
+    if (inputs.size() == 1) {
+      return table != null && table.unused().contains(field) ? null : onlyInput();
+    }
+    return inputs.get(
+        table == null || inputs.containsKey(field) ? field : TableSchema.looseName(field));
+  }
+
+  /** Reads a row of the only input by the names of its columns, from the first field's value on. */
+  private void readRecord(JsonParser json)
+      throws IOException, MalformedException, RefusedException {
+    double[] row = new double[columns.size()];
+    BitSet seen = new BitSet();
+    RawTensor matrix = onlyInput();
+    for (; json.currentToken() != JsonToken.END_OBJECT; json.nextValue()) {
+      String name = json.currentName();
+      Integer position =
+          columns.get(columns.containsKey(name) ? name : TableSchema.looseName(name));
+      if (position == null) {
+        json.skipChildren();
+        continue;
+      }
+      try {
+        row[position] = matrix.real64(json, json.currentToken());
+      } catch (MalformedException e) {
+        throw new MalformedException(
+            "row %d, column '%s': expected a number or null, got '%.64s'"
+                .formatted(rows, name, json.getText()),
+            e);
+      }
+      seen.set(position);
+    }
+    if (seen.cardinality() < row.length) {
+      throw new MalformedException(
+          "row %d lacks the column '%s'; send null if its value is missing"
+              .formatted(rows, List.copyOf(columns.keySet()).get(seen.nextClearBit(0))));
+    }
+    matrix.addRow(row);
   }
 
   private RawTensor onlyInput() {

@@ -41,6 +41,8 @@ final class RawTensor {
   private final ListShape lists = new ListShape();
   private long elements;
   private boolean takesBase64;
+  private boolean takesBooleans;
+  private boolean takesNullText;
 
   /**
    * Creates an empty tensor.
@@ -75,6 +77,26 @@ final class RawTensor {
    */
   void beginRows() {
     takesBase64 = lists.begin();
+  }
+
+  /** Takes the cells of a table: true and false as numbers, and possibly null as the empty text. */
+  void takeCells(boolean nullText) {
+    takesBooleans = true;
+    takesNullText = nullText;
+  }
+
+  /** Adds a row of FP64. */
+  void addRow(double[] row) throws MalformedException, RefusedException {
+    boolean regular = lists.begin();
+    for (double value : row) {
+      regular &= lists.element();
+      reserve(Double.BYTES).putDouble(value);
+      elements++;
+    }
+    if (!lists.end() || !regular) {
+      throw new MalformedException(
+          "%s has rows that differ in length, at element %d".formatted(where, elements));
+    }
   }
 
   /** Ends the list of rows, and returns the lengths of all nested lists. */
@@ -152,6 +174,10 @@ final class RawTensor {
       case BYTES -> {
         if (takesBase64 && (token == JsonToken.START_OBJECT || token == JsonToken.FIELD_NAME)) {
           addBase64(json);
+          return;
+        }
+        if (takesNullText && token == JsonToken.VALUE_NULL) {
+          reserve(Integer.BYTES).putInt(0);
           return;
         }
         if (token != JsonToken.VALUE_STRING) {
@@ -245,7 +271,10 @@ final class RawTensor {
     return Float.isFinite(value) ? value : (float) notFinite(json, Float.MAX_VALUE);
   }
 
-  private double real64(JsonParser json, JsonToken token) throws IOException, MalformedException {
+  double real64(JsonParser json, JsonToken token) throws IOException, MalformedException {
+    if (takesBooleans && token.isBoolean()) {
+      return token == JsonToken.VALUE_TRUE ? 1 : 0;
+    }
     double value = token.isNumeric() ? json.getDoubleValue() : Double.NaN;
     return Double.isFinite(value) ? value : notFinite(json, Double.MAX_VALUE);
   }

@@ -8,9 +8,16 @@ import io.rhizome.node.request.api.json.InstancesReader;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ingress.TensorBody;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import java.util.Map;
 
 /** The body of a request in KServe's first protocol. */
-record InstancesBody(Name name, BodyReader.Body body, SizeLimit limit) implements TensorBody {
+record InstancesBody(
+    Name name, BodyReader.Body body, SizeLimit limit, Map<String, String> parameters)
+    implements TensorBody {
+  InstancesBody(Name name, BodyReader.Body body, SizeLimit limit) {
+    this(name, body, limit, Map.of());
+  }
+
   @Override
   public boolean isLarge() {
     return body.isLarge();
@@ -22,10 +29,20 @@ record InstancesBody(Name name, BodyReader.Body body, SizeLimit limit) implement
   }
 
   @Override
+  public boolean needsParameters() {
+    return true;
+  }
+
+  @Override
+  public TensorBody withParameters(Map<String, String> ofModel) {
+    return new InstancesBody(name, body, limit, ofModel);
+  }
+
+  @Override
   public byte[] encode(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException {
     return TensorBody.encode(
-        InstancesReader.read(body.bytes(), model, limit.bytes(), body.hold()),
+        InstancesReader.read(body.bytes(), model, parameters, limit.bytes(), body.hold()),
         target,
         limit.bytes(),
         body.hold());

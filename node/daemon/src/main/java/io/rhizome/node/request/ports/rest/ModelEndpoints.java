@@ -22,11 +22,13 @@ import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse.ModelIndex;
 import io.rhizome.node.request.api.ModelControl;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.VisibleModels;
 import io.rhizome.node.request.api.json.SizeLimit;
+import io.rhizome.node.request.api.json.TableFields;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -99,10 +101,7 @@ final class ModelEndpoints {
         "/v2/models/stats",
         (caller, m, v) -> done(message(visible.statistics(caller, "", ""))));
     for (String path : new String[] {MODEL, VERSION}) {
-      get(
-          server,
-          path,
-          (caller, m, v) -> ingress.metadata(m, v, caller).thenApply(ModelEndpoints::message));
+      get(server, path, this::metadata);
       get(
           server,
           path + "/ready",
@@ -128,6 +127,21 @@ final class ModelEndpoints {
         Permission.CONTROL,
         REPOSITORY + "/unload",
         (ctx, body) -> changed(ctx, "unload", control.unload(model(ctx), parameters(body))));
+  }
+
+  private CompletableFuture<HttpResponse> metadata(Caller caller, String model, String version)
+      throws MalformedException {
+    CompletableFuture<ModelMetadataResponse> metadata = ingress.metadata(model, version, caller);
+    if (served.isOfEngine(ingress.ownName(model))) {
+      return metadata.thenApply(ModelEndpoints::message);
+    }
+    return metadata.thenCombine(
+        served.parameters(model, version),
+        (found, parameters) ->
+            HttpResponse.of(
+                HttpStatus.OK,
+                MediaType.JSON,
+                TableFields.describe(MessageJson.of(found), parameters).toString()));
   }
 
   private void get(ServerBuilder server, String path, GetHandler answer) {

@@ -9,6 +9,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import io.rhizome.node.request.api.RefusedException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,7 @@ class InstancesFuzzTest {
   private static final List<List<TensorMetadata>> INPUTS =
       List.of(
           List.of(input("x", "FP32", -1L, 2L, 2L)),
+          List.of(input("X", "FP64", -1L, 2L)),
           List.of(input("image", "BYTES", -1L)),
           List.of(input("age", "INT64", -1L, 1L), input("city", "BYTES", -1L, 1L)));
 
@@ -32,6 +34,7 @@ class InstancesFuzzTest {
         InstancesFuzzTest::fuzzerTestOneInput,
         3_000,
         Fuzzer.utf8(
+            "{\"instances\":[{\"debt\":true,\"id\":[{}],\"age\":null},[1,2]]}",
             "{\"instances\":[[[1,null],[3e2,-4.5]],[[0,NaN],[1,2]]],\"other\":{}}",
             "{\"instances\":[{\"b64\":\"SGk=\"},{\"data\":{\"b64\":\"AA==\"}},\"é\"]}",
             "{\"inputs\":[{\"age\":31,\"city\":[\"Oslo\"],\"unused\":[true]}]}"));
@@ -49,11 +52,17 @@ class InstancesFuzzTest {
     boolean accepted = false;
     for (List<TensorMetadata> inputs : INPUTS) {
       ModelMetadataResponse model = ModelMetadataResponse.newBuilder().addAllInputs(inputs).build();
+      Map<String, String> parameters =
+          inputs.get(0).getName().equals("X")
+              ? Map.of("table", "{}", "columns", "[\"age\",\"debt\"]")
+              : Map.of();
       accepted |=
           CONTRACT
               .parse(
                   input,
-                  () -> InstancesReader.read(input, model, MAX_TENSOR_BYTES, CallMemory.hold()))
+                  () ->
+                      InstancesReader.read(
+                          input, model, parameters, MAX_TENSOR_BYTES, CallMemory.hold()))
               .isPresent();
     }
     return accepted;

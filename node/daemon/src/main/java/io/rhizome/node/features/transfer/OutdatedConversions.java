@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.transfer;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.executor.tables.TableSchema;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the models of tables that release 0.5 converted. They round numbers to 32 bits, and answer
+ * rows that their originals refuse. Thread-safe.
+ */
+final class OutdatedConversions {
+  private static final Logger log = LoggerFactory.getLogger(OutdatedConversions.class);
+
+  /** The start of such an ONNX file: IR version 8, and the name of its producer. */
+  private static final byte[] START = "\010\010\022\007rhizome".getBytes(StandardCharsets.US_ASCII);
+
+  private static final Pattern FIRST_OUTPUT =
+      Pattern.compile("(output_)*(label|prediction|features)");
+
+  /** Finds the directory of a model's files. Blocks. */
+  interface Directories {
+    Path of(SignedManifest model) throws IOException;
+  }
+
+  private final Directories directories;
+  private final Executor blocking;
+  private final Map<Digest, CompletableFuture<Boolean>> verdicts = new HashMap<>();
+
+  OutdatedConversions(Directories directories, Executor blocking) {
+    this.directories = directories;
+    this.blocking = blocking;
+  }
+
+  /**
+   * Returns a problem for each model whose newest version is outdated. A file is read once, in the
+   * background.
+   */
+  synchronized List<Problem> problems(List<SignedManifest> stored) {
+    List<SignedManifest> suspects =
+        stored.stream()
+            .filter(model -> isSuspect(model.manifest()))
+            .filter(
+                model ->
+                    stored.stream()
+                        .noneMatch(other -> replaces(other.manifest(), model.manifest())))
+            .toList();
+    verdicts.keySet().retainAll(suspects.stream().map(SignedManifest::id).toList());
+    return suspects.stream()
+        .filter(
+            model ->
+                verdicts
+                    .computeIfAbsent(
+                        model.id(),
+                        id -> CompletableFuture.supplyAsync(() -> wasConverted(model), blocking))
+                    .getNow(false))
+        .map(model -> problem(model.manifest()))
+        .toList();
+  }
+
+  private static boolean isSuspect(Manifest model) {
+    return FIRST_OUTPUT.matcher(model.outputs().get(0).name()).matches()
+        && model.files().stream().anyMatch(file -> file.name().equals("model.onnx"))
+        && !TableSchema.isIn(model);
+  }
+
+  private static boolean replaces(Manifest other, Manifest model) {
+    return other.name().equals(model.name()) && other.version() > model.version();
+  }
+
+  private boolean wasConverted(SignedManifest model) {
+    try (InputStream file = Files.newInputStream(directories.of(model).resolve("model.onnx"))) {
+      return Arrays.equals(file.readNBytes(START.length), START);
+    } catch (IOException e) {
+      log.warn("cannot tell whether release 0.5 converted {}: {}", model, e.toString());
+      return false;
+    }
+  }
+
+  private static Problem problem(Manifest model) {
+    return ProblemKind.CONVERSION_OUTDATED.of(
+        model.name(),
+        "",
+        "release 0.5 converted model %s version %d, so it may answer otherwise than its original for long numbers, missing values and some capitals"
+            .formatted(model.name(), model.version()),
+        "once all nodes are upgraded, convert its file again: `rhizome model push FILE --name %s --trust-code`"
+            .formatted(model.name()));
+  }
+}
