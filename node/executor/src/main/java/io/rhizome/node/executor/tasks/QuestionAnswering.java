@@ -73,7 +73,7 @@ final class QuestionAnswering implements ModelTask {
 
   static QuestionAnswering load(TaskFiles files, Manifest manifest) throws IOException {
     return new QuestionAnswering(
-        TextTokenizer.load(files, manifest.inputs()),
+        TextTokenizer.loadWithOffsets(files, manifest.inputs()),
         FloatTensors.find(manifest.outputs(), STARTS, 2),
         FloatTensors.find(manifest.outputs(), ENDS, 2));
   }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import ai.djl.huggingface.tokenizers.Encoding;
 import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
 import ai.djl.huggingface.tokenizers.jni.CharSpan;
+import ai.djl.huggingface.tokenizers.jni.TokenizersLibrary;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.ByteStrings;
@@ -96,6 +96,7 @@ final class TextTokenizer implements AutoCloseable {
   private final boolean masksPadding;
   private final int limit;
   private final int heads;
+  private final boolean findsOffsets;
 
   /**
    * The part of a text that is read.
@@ -111,7 +112,9 @@ final class TextTokenizer implements AutoCloseable {
     Tensor of(List<TextParts.Row> rows, List<Tensor> outputs) throws InferenceException;
   }
 
-  private TextTokenizer(TaskFiles files, List<TensorSpec> inputs) throws IOException {
+  private TextTokenizer(TaskFiles files, List<TensorSpec> inputs, boolean findsOffsets)
+      throws IOException {
+    this.findsOffsets = findsOffsets;
     JsonNode config = files.config().json();
     long declared = inputs.get(0).shape().get(1);
     this.inputs = inputs;
@@ -161,7 +164,15 @@ final class TextTokenizer implements AutoCloseable {
    * transformers does.
    */
   static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs) throws IOException {
-    return new TextTokenizer(files, inputs);
+    return new TextTokenizer(files, inputs, false);
+  }
+
+  /**
+   * As {@link #load}, for a task that needs the place of each token in its text. That is slower.
+   */
+  static TextTokenizer loadWithOffsets(TaskFiles files, List<TensorSpec> inputs)
+      throws IOException {
+    return new TextTokenizer(files, inputs, true);
   }
 
   /** The most tokens that the model takes at once. */
@@ -325,12 +336,12 @@ final class TextTokenizer implements AutoCloseable {
 
   /** Tokenizes a text without truncating it. */
   Tokens encode(String text) {
-    return tokens(tokenizer.encode(text));
+    return tokens(TokenizersLibrary.LIB.encode(tokenizer.getHandle(), text, true));
   }
 
   /** Tokenizes a pair without truncating it. */
   Tokens encode(String first, String second) {
-    return tokens(tokenizer.encode(first, second));
+    return tokens(TokenizersLibrary.LIB.encodeDual(tokenizer.getHandle(), first, second, true));
   }
 
   /** Buckets texts by length, for {@link ModelTask#costClass}. */
@@ -406,21 +417,27 @@ final class TextTokenizer implements AutoCloseable {
     return StandardCharsets.UTF_8.decode(utf8.slice(from, to - from)).toString();
   }
 
-  private static Tokens tokens(Encoding encoding) {
-    CharSpan[] spans = encoding.getCharTokenSpans();
-    List<Token> tokens = new ArrayList<>();
-    for (int i = 0; i < spans.length; i++) {
-      CharSpan span = spans[i] == null ? EMPTY_SPAN : spans[i];
-      tokens.add(
-          new Token(
-              encoding.getIds()[i],
-              encoding.getTypeIds()[i],
-              encoding.getSequenceIds()[i],
-              encoding.getWordIds()[i],
-              span.getStart(),
-              span.getEnd()));
+  /**
+   * Reads and frees a native encoding. DJL's own reader would make several objects for each token.
+   */
+  private Tokens tokens(long encoding) {
+    TokenizersLibrary library = TokenizersLibrary.LIB;
+    try {
+      long[] ids = library.getTokenIds(encoding);
+      long[] types = library.getTypeIds(encoding);
+      long[] texts = library.getSequenceIds(encoding);
+      long[] words = library.getWordIds(encoding);
+      CharSpan[] spans =
+          findsOffsets ? library.getTokenCharSpans(encoding) : new CharSpan[ids.length];
+      List<Token> tokens = new ArrayList<>(ids.length);
+      for (int i = 0; i < ids.length; i++) {
+        CharSpan span = spans[i] == null ? EMPTY_SPAN : spans[i];
+        tokens.add(new Token(ids[i], types[i], texts[i], words[i], span.getStart(), span.getEnd()));
+      }
+      return new Tokens(tokens);
+    } finally {
+      library.deleteEncoding(encoding);
     }
-    return new Tokens(tokens);
   }
 
   @Override

@@ -64,7 +64,7 @@ final class TokenClassification implements ModelTask {
 
   static TokenClassification load(TaskFiles files, Manifest manifest) throws IOException {
     return new TokenClassification(
-        TextTokenizer.load(files, manifest.inputs()),
+        TextTokenizer.loadWithOffsets(files, manifest.inputs()),
         files.config().labels(),
         FloatTensors.find(manifest.outputs(), LOGITS, 3));
   }

@@ -29,7 +29,7 @@ class TextTokenizerTest {
   @Test
   void truncatesPairsAsTheLibraryDoes() throws Exception {
     Path repository = REPOSITORIES.resolve("ranking");
-    try (TextTokenizer ours = TextTokenizer.load(TaskFiles.in(repository), IDS);
+    try (TextTokenizer ours = TextTokenizer.loadWithOffsets(TaskFiles.in(repository), IDS);
         HuggingFaceTokenizer library =
             HuggingFaceTokenizer.builder()
                 .optTokenizerPath(repository.resolve("tokenizer.json"))
@@ -57,7 +57,7 @@ class TextTokenizerTest {
   void readsOnlyTheBeginningOfAHugeText(String word) throws Exception {
     String text = word.repeat((16 << 20) / 6);
     try (TextTokenizer tokenizer =
-        TextTokenizer.load(TaskFiles.in(REPOSITORIES.resolve("ranking")), IDS)) {
+        TextTokenizer.loadWithOffsets(TaskFiles.in(REPOSITORIES.resolve("ranking")), IDS)) {
       TextTokenizer.Portion beginning =
           tokenizer.beginning(StandardCharsets.UTF_8.encode(text), 8_192);
 
