@@ -253,6 +253,8 @@ final class GuardTableIT {
             toEngine("/chat/completions", "", CHAT_BODY),
             toEngine("/completion", "", echoed),
             toEngine("/rerank", "", echoed),
+            toEngine("/v1/rerank", "", echoed),
+            toEngine("/v1/audio/transcriptions", "", echoed),
             toEngine("/v2/rerank", "", echoed),
             toEngine("/infill", "", echoed),
             toEngine("/tokenize", "", echoed),

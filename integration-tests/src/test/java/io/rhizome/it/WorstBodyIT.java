@@ -506,7 +506,7 @@ final class WorstBodyIT {
         json("POST /v1/embeddings", EMBEDDER, input.formatted(EMBEDDER), "/input", "/unknown"),
         relayed("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
         new Route(
-            "POST /v1/{path}",
+            "POST /v1/audio/transcriptions",
             "/v1/audio/transcriptions",
             Needs.CLIENT,
             LARGE,
@@ -519,6 +519,7 @@ final class WorstBodyIT {
         relayed("POST /chat/completions", CHAT, chat, "/unknown"),
         relayed("POST /completion", CHAT, prompt, "/prompt"),
         relayed("POST /rerank", CHAT, input.formatted(CHAT), "/input"),
+        relayed("POST /v1/rerank", CHAT, input.formatted(CHAT), "/input"),
         relayed("POST /v2/rerank", CHAT, input.formatted(CHAT), "/input"),
         relayed("POST /infill", CHAT, prompt, "/prompt"),
         relayed("POST /tokenize", CHAT, prompt, "/prompt"),

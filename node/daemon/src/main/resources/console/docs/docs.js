@@ -8,12 +8,16 @@ function element(tag, ...children) {
 }
 
 /** Returns a value with the structure of a schema, and type names in place of values. */
-function outline(schema, schemas) {
-  if (schema.$ref) return outline(schemas[schema.$ref.split("/").pop()], schemas);
-  if (schema.items) return [outline(schema.items, schemas)];
+function outline(schema, schemas, outer = []) {
+  if (schema.$ref) {
+    const name = schema.$ref.split("/").pop();
+    return outer.includes(name) ? name : outline(schemas[name], schemas, [...outer, name]);
+  }
+  if (schema.oneOf) return outline(schema.oneOf[0], schemas, outer);
+  if (schema.items) return [outline(schema.items, schemas, outer)];
   if (!schema.properties) return schema.enum?.join(" | ") ?? schema.format ?? schema.type ?? "any";
   return Object.fromEntries(
-    Object.entries(schema.properties).map(([name, field]) => [name, outline(field, schemas)]),
+    Object.entries(schema.properties).map(([name, field]) => [name, outline(field, schemas, outer)]),
   );
 }
 

@@ -168,7 +168,7 @@ public final class RestServer implements AutoCloseable {
       at(builder, path, HttpMethod.POST).build(engines);
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);
-    RootEndpoint.addTo(builder, models::hasEngines);
+    RootEndpoint.addTo(builder, models::hasEngines, blocking);
     new ModelEndpoints(
             guard,
             new VisibleModels(served, authenticator.access()),

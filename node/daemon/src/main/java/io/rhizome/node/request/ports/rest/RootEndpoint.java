@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
-import com.linecorp.armeria.common.HttpData;
+import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
@@ -10,11 +10,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.util.Objects;
+import io.rhizome.node.request.api.json.OpenApiDocument;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Serves the path index at {@code /} and {@code /openapi.json}, both without a key. Load balancers
@@ -36,8 +37,14 @@ final class RootEndpoint {
    *
    * @param engines whether clients of Ollama find models here
    */
-  static void addTo(ServerBuilder server, BooleanSupplier engines) {
-    HttpData openApi = HttpData.wrap(openApi());
+  static void addTo(ServerBuilder server, BooleanSupplier engines, Executor blocking) {
+    // Made at the first request, so that a start does not load all messages.
+    Supplier<CompletableFuture<byte[]>> openApi =
+        Suppliers.memoize(
+            () ->
+                CompletableFuture.supplyAsync(
+                    () -> OpenApiDocument.read().toString().getBytes(StandardCharsets.UTF_8),
+                    blocking));
     server
         .route()
         .path("/")
@@ -45,7 +52,12 @@ final class RootEndpoint {
         .build((ctx, request) -> serveRoot(ctx, request, engines));
     ConsoleFiles.addTo(server);
     RestServer.at(server, "/openapi.json", HttpMethod.GET, HttpMethod.HEAD)
-        .build((ctx, request) -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, openApi));
+        .build(
+            (ctx, request) ->
+                HttpResponse.of(
+                    openApi
+                        .get()
+                        .thenApply(json -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, json))));
   }
 
   private static HttpResponse serveRoot(
@@ -58,13 +70,5 @@ final class RootEndpoint {
     return engines.getAsBoolean() && !accepted.contains("json")
         ? HttpResponse.of(HttpStatus.OK, MediaType.PLAIN_TEXT_UTF_8, OLLAMA)
         : HttpResponse.of(HttpStatus.OK, MediaType.JSON, PATHS);
-  }
-
-  private static byte[] openApi() {
-    try (InputStream file = RootEndpoint.class.getResourceAsStream("/openapi.json")) {
-      return Objects.requireNonNull(file, "openapi.json is in the jar").readAllBytes();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -4,24 +4,14 @@ package io.rhizome.node.request.ports.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.rhizome.v1.EventAnswer;
-import io.rhizome.v1.ExplainResponse;
-import io.rhizome.v1.GetOverviewResponse;
-import io.rhizome.v1.ListAlertsResponse;
-import io.rhizome.v1.ListJobsResponse;
-import io.rhizome.v1.ListProblemsResponse;
-import io.rhizome.v1.LoadModelProgress;
-import io.rhizome.v1.PolicyStatusResponse;
-import io.rhizome.v1.ReportAnswer;
+import io.rhizome.node.base.text.MessageJson;
+import io.rhizome.node.request.api.json.OpenApiDocument;
+import io.rhizome.v1.JobInfo;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class OpenApiTest {
@@ -32,6 +22,8 @@ class OpenApiTest {
           "POST /v1/completions",
           "POST /v1/embeddings",
           "POST /v1/messages",
+          "POST /v1/rerank",
+          "POST /v1/audio/transcriptions",
           RestServer.operation("POST", "/v1/models/{model}:predict"));
 
   @Test
@@ -58,34 +50,37 @@ class OpenApiTest {
   }
 
   @Test
-  void schemasOfProtobufMessagesNameOnlyExistingFields() throws IOException {
-    JsonNode schemas = document().at("/components/schemas");
-    Stream.of(
-            GetOverviewResponse.getDescriptor(),
-            ExplainResponse.getDescriptor(),
-            ReportAnswer.getDescriptor(),
-            EventAnswer.getDescriptor(),
-            ListJobsResponse.getDescriptor(),
-            ListProblemsResponse.getDescriptor(),
-            ListAlertsResponse.getDescriptor(),
-            PolicyStatusResponse.getDescriptor(),
-            LoadModelProgress.getDescriptor())
-        .forEach(message -> assertFieldsExist(schemas, message));
+  void everyOperationHasItsOwnIdAndTypedBodies() {
+    JsonNode document = document();
+    List<JsonNode> operations =
+        document.path("paths").valueStream().flatMap(JsonNode::valueStream).toList();
+
+    assertThat(operations)
+        .map(operation -> operation.path("operationId").asText())
+        .doesNotHaveDuplicates()
+        .allMatch(id -> id.matches("[a-z][A-Za-z0-9]+"));
+    assertThat(document.path("paths").findValues("schema"))
+        .map(schema -> schema.has("items") ? schema.get("items") : schema)
+        .noneMatch(
+            schema -> schema.path("type").asText().equals("object") && !schema.has("properties"));
   }
 
-  private static void assertFieldsExist(JsonNode schemas, Descriptor message) {
-    for (var property : schemas.required(message.getName()).path("properties").properties()) {
-      FieldDescriptor field = message.findFieldByName(property.getKey());
-      assertThat(field).as("%s.%s", message.getName(), property.getKey()).isNotNull();
-      if (property.getValue().findValue("$ref") != null) {
-        assertFieldsExist(schemas, field.getMessageType());
-      }
-    }
+  @Test
+  void describesEveryFieldOfAMessageAsItIsWritten() {
+    JsonNode job = document().at("/components/schemas/JobInfo/properties");
+
+    assertThat(job.fieldNames())
+        .toIterable()
+        .containsExactlyElementsOf(
+            MessageJson.of(JobInfo.getDefaultInstance())
+                .propertyStream()
+                .map(Map.Entry::getKey)
+                .toList());
+    assertThat(job.at("/submitted_millis/format").asText()).isEqualTo("int64");
+    assertThat(job.at("/sites/items/$ref").asText()).endsWith("/JobSite");
   }
 
-  private static JsonNode document() throws IOException {
-    try (InputStream file = OpenApiTest.class.getResourceAsStream("/openapi.json")) {
-      return new ObjectMapper().readTree(file);
-    }
+  private static JsonNode document() {
+    return OpenApiDocument.read();
   }
 }
