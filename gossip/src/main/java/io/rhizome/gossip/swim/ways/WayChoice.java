@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim.ways;
+
+import io.rhizome.gossip.Backoff;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the whole way for the calls of one node. A state machine without clock or IO.
+ * Thread-safe; it takes no lock for a peer whose best way is the direct link.
+ *
+ * <ul>
+ *   <li>The permitted way with the fewest metered links wins, and among those the fastest.
+ *   <li>A way stays in use until another saves an eighth of its delay, and 2 ms more.
+ *   <li>A working direct link is left only for a way without a metered link that saves a third of
+ *       the delay, and 25 ms more. Calls return to it once that way saves less than an eighth.
+ *   <li>After a failure, calls to that peer avoid the way's links and relays, for a time that
+ *       doubles with each failure. Answers of other peers do not excuse a relay.
+ * </ul>
+ */
+public final class WayChoice {
+  private static final long MARGIN_NANOS = 2_000_000;
+  private static final long CLEAR_GAIN_NANOS = 25_000_000;
+  private static final Backoff AVOID_NANOS = new Backoff(15_000_000_000L, 600_000_000_000L);
+
+  /** Calls with different residency rules may each need their own way to one peer. */
+  private static final int MAX_IN_USE = 4;
+
+  /** Bounds the failed ways to one peer, and below, the failures that count for each. */
+  private static final int MAX_FAILURES = 16;
+
+  private static final int MAX_COUNT = 6;
+
+  /** Failures of one way within this time have the same cause. */
+  private static final long TOGETHER_NANOS = 500_000_000;
+
+  private final Map<NodeId, History> peers = new TreeMap<>();
+  private volatile @Nullable Snapshot latest;
+
+  /** The graph of one version of the view, with the labels from which it was read. */
+  private record Snapshot(
+      long version, Map<NodeId, String> labels, LinkGraph graph, LinkGraph.Tree tree) {}
+
+  /** The failures of one way. It is avoided for {@code lengthNanos} after the latest. */
+  private record Failure(long atNanos, long lengthNanos, int count) {}
+
+  /** The ways to one peer that were chosen, and those that have failed, the oldest first. */
+  private static final class History {
+    final List<Way> inUse = new ArrayList<>();
+    final Map<Way, Failure> failures = new LinkedHashMap<>();
+
+    /** The way for which calls have left a working direct link. */
+    @Nullable Way shortcut;
+
+    /** Lists a way once for each failure, so that another gets its turn if all have failed. */
+    List<Way> avoided(long nowNanos) {
+      List<Way> ways = new ArrayList<>();
+      failures.forEach(
+          (way, failure) -> {
+            if (nowNanos - failure.atNanos() < failure.lengthNanos()) {
+              ways.addAll(Collections.nCopies(failure.count(), way));
+            }
+          });
+      return ways;
+    }
+  }
+
+  /** Returns the graph of this view, or of a newer one that was seen before. */
+  public LinkGraph graph(MembershipView view) {
+    return snapshot(view).graph();
+  }
+
+  private Snapshot snapshot(MembershipView view) {
+    Snapshot known = latest;
+    if (known != null && known.version() >= view.version()) {
+      return known;
+    }
+    Map<NodeId, String> labels = new LinkedHashMap<>();
+    for (Member member : view.members().values()) {
+      String label = LinkGraph.labelOf(member);
+      if (label != null) {
+        labels.put(member.id(), label);
+      }
+    }
+    if (known != null && known.labels().equals(labels)) {
+      known = new Snapshot(view.version(), labels, known.graph(), known.tree());
+    } else {
+      LinkGraph graph = LinkGraph.of(view);
+      known =
+          new Snapshot(view.version(), labels, graph, graph.treeFrom(view.self(), Way.MAX_LINKS));
+      synchronized (this) {
+        peers.keySet().retainAll(labels.keySet());
+      }
+    }
+    latest = known;
+    return known;
+  }
+
+  /**
+   * Returns the way through relays that a call should take. Returns null if the direct link is
+   * best, or if the graph has no permitted way.
+   */
+  public @Nullable Way choose(
+      long nowNanos, MembershipView view, NodeId peer, Predicate<NodeId> mayRelay) {
+    Snapshot known = snapshot(view);
+    Member member = known.graph().isEmpty() ? null : view.members().get(peer);
+    if (member == null) {
+      return null;
+    }
+    if (!(member.reachability() instanceof Reachability.Direct)) {
+      return around(nowNanos, view, peer, mayRelay);
+    }
+    long listedNanos = known.graph().delayNanos(view.self(), peer);
+    long directNanos = listedNanos < 0 ? member.rttNanos() : listedNanos;
+    if (directNanos <= CLEAR_GAIN_NANOS || known.tree().delayNanos(peer) >= directNanos) {
+      return null;
+    }
+    return fasterThan(directNanos, nowNanos, view, peer, mayRelay);
+  }
+
+  private synchronized @Nullable Way fasterThan(
+      long directNanos,
+      long nowNanos,
+      MembershipView view,
+      NodeId peer,
+      Predicate<NodeId> mayRelay) {
+    Way way = around(nowNanos, view, peer, mayRelay);
+    History history = peers.get(peer);
+    if (way == null || history == null) {
+      return null;
+    }
+    List<Way> failed = history.avoided(nowNanos).contains(way) ? List.of(way) : List.of();
+    long limitNanos =
+        way.equals(history.shortcut) ? directNanos * 7 / 8 : directNanos * 2 / 3 - CLEAR_GAIN_NANOS;
+    if (graph(view).costNanos(view.self(), way, failed) < limitNanos) {
+      history.shortcut = way;
+      return way;
+    }
+    if (way.equals(history.shortcut)) {
+      history.shortcut = null;
+    }
+    return null;
+  }
+
+  /**
+   * Returns the best permitted way that has a relay, or null. If the graph has lost all ways to the
+   * peer, it returns the last one, since a busy node may have missed a probe.
+   */
+  public synchronized @Nullable Way around(
+      long nowNanos, MembershipView view, NodeId peer, Predicate<NodeId> mayRelay) {
+    Snapshot known = snapshot(view);
+    if (!known.labels().containsKey(peer) || peer.equals(view.self())) {
+      return null;
+    }
+    History history = peers.computeIfAbsent(peer, first -> new History());
+    Predicate<Way> permitted =
+        way ->
+            way.relays().stream()
+                .allMatch(relay -> known.labels().containsKey(relay) && mayRelay.test(relay));
+    Way best = known.tree().wayTo(peer);
+    if (best == null) {
+      return history.inUse.stream().filter(permitted).reduce((older, newer) -> newer).orElse(null);
+    }
+    List<Way> failed = history.avoided(nowNanos);
+    if (best.isDirect() || !failed.isEmpty() || !permitted.test(best)) {
+      best = known.graph().bestAround(view.self(), peer, mayRelay, failed);
+    }
+    if (best == null) {
+      return null;
+    }
+    long bestNanos = known.graph().costNanos(view.self(), best, failed);
+    long limitNanos = bestNanos + (bestNanos % LinkGraph.METERED_NANOS) / 7 + MARGIN_NANOS;
+    for (int i = history.inUse.size() - 1; i >= 0; i--) {
+      Way way = history.inUse.get(i);
+      if (permitted.test(way) && known.graph().costNanos(view.self(), way, failed) <= limitNanos) {
+        return way;
+      }
+    }
+    if (history.inUse.size() == MAX_IN_USE) {
+      history.inUse.remove(0);
+    }
+    history.inUse.add(best);
+    return best;
+  }
+
+  /** Records that a way was refused or fell silent. Calls that fail together count once. */
+  public synchronized void onFailed(long nowNanos, Way way) {
+    History history = peers.get(way.peer());
+    if (history == null || way.isDirect()) {
+      return;
+    }
+    Failure before = history.failures.get(way);
+    if (before != null && nowNanos - before.atNanos() < TOGETHER_NANOS) {
+      return;
+    }
+    int count = before == null ? 1 : before.count() + 1;
+    if (count > MAX_COUNT) {
+      // The others have not been tried for long, and may work again.
+      history.failures.clear();
+      count = 1;
+    }
+    long lengthNanos = AVOID_NANOS.next(before == null ? 0 : before.lengthNanos());
+    history.failures.put(way, new Failure(nowNanos, lengthNanos, count));
+    if (history.failures.size() > MAX_FAILURES) {
+      history.failures.remove(history.failures.keySet().iterator().next());
+    }
+  }
+
+  /** Records that the peer has answered on a way. */
+  public synchronized void onWorked(Way way) {
+    History history = peers.get(way.peer());
+    if (history != null) {
+      history.failures.remove(way);
+    }
+  }
+}
