@@ -206,6 +206,31 @@
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-request</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-engines</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-pipelines</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-features</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
         <artifactId>rhizome-node-daemon</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -21,6 +21,11 @@
     <module>policy</module>
     <module>jobs</module>
     <module>client</module>
+    <module>core</module>
+    <module>request</module>
+    <module>engines</module>
+    <module>pipelines</module>
+    <module>features</module>
     <module>daemon</module>
     <module>cli</module>
   </modules>

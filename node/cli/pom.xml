@@ -54,7 +54,14 @@
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-daemon</artifactId>
+      <artifactId>rhizome-node-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-request</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -4,10 +4,13 @@ package io.rhizome.storm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Counts, with JaCoCo, the lines of {@code node/daemon} that storms execute. */
+/** Counts, with JaCoCo, the lines of the daemon's layers that storms execute. */
 final class DaemonCoverage {
+  private static final String DAEMON_JARS =
+      "rhizome-node-(core|request|engines|pipelines|features|daemon)-.*";
   private static final int LINES_MISSED = 7;
   private static final int LINES_COVERED = 8;
 
@@ -25,25 +28,15 @@ final class DaemonCoverage {
   /** Returns the share of the lines, and leaves a table of the classes beside {@link #file}. */
   double share() throws IOException, InterruptedException {
     Path table = directory.resolve("classes.csv");
-    Path daemon =
-        WorldJvm.distribution().stream()
-            .filter(jar -> jar.getFileName().toString().startsWith("rhizome-node-daemon-"))
-            .findFirst()
-            .orElseThrow();
-    Process report =
-        new ProcessBuilder(
-                WorldJvm.JAVA,
-                "-jar",
-                WorldJvm.TOOLS.resolve("org.jacoco.cli-nodeps.jar").toString(),
-                "report",
-                file().toString(),
-                "--quiet",
-                "--classfiles",
-                daemon.toString(),
-                "--csv",
-                table.toString())
-            .inheritIO()
-            .start();
+    String jacoco = WorldJvm.TOOLS.resolve("org.jacoco.cli-nodeps.jar").toString();
+    List<String> command = new ArrayList<>(List.of(WorldJvm.JAVA, "-jar", jacoco, "report"));
+    command.addAll(List.of(file().toString(), "--quiet", "--csv", table.toString()));
+    for (Path jar : WorldJvm.distribution()) {
+      if (jar.getFileName().toString().matches(DAEMON_JARS)) {
+        command.addAll(List.of("--classfiles", jar.toString()));
+      }
+    }
+    Process report = new ProcessBuilder(command).inheritIO().start();
     if (report.waitFor() != 0) {
       throw new IOException("JaCoCo cannot read " + file());
     }

@@ -51,7 +51,7 @@ public final class StormBench extends RowBenchmark {
   public List<String> method() {
     return """
         virtual: deploy/storm runs %,d seeds from %d on, with six whole nodes for ten virtual minutes each.
-          repeatable: a seed gives the same history twice. daemon_share: the lines of node/daemon
+          repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
           that ran. speedup: virtual over real time.
         real: %d times, seven node processes at four sites get %d minutes of faults, from seed %d on.
           One node is behind a NAT, three share a job store, and two run the last release. Clients send
