@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The local node's view of the mesh, including itself, at the time of one routing decision.
@@ -56,6 +57,13 @@ public interface ClusterView {
   /** Returns the mean run time of a model at a node, as {@link ModelRunTimes#nanos} gives it. */
   default long modelNanos(NodeId id, String model) {
     return ModelRunTimes.ONLY_MODEL;
+  }
+
+  /**
+   * Returns the cost of a model at a node; null if it has reported none, as nodes of 0.5 do not.
+   */
+  default @Nullable Cost cost(NodeId id, String model) {
+    return null;
   }
 
   /** True if the link to a node has a price or a cap, or is thin. */

@@ -11,6 +11,7 @@ import io.rhizome.scheduler.resilience.Latencies;
 import io.rhizome.scheduler.resilience.Resilience;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -62,14 +63,17 @@ import org.jspecify.annotations.Nullable;
  * STREAMS  deadline                                    ENDED    GiveUp, Fail
  * </pre>
  *
- * <p>The attempt time-out and the hedge delay derive from the model's recent latencies ({@link
- * Resilience}) plus the holder's reported queue time. Both apply only with enough samples, only to
- * idempotent requests, and only on the entry node, which knows the full deadline. Retrying an
- * attempt that provably reached no executor costs no budget. A node is used neither as holder nor
- * as relay if an attempt is pending there or may have been lost there.
+ * <p>The attempt time-out and the hedge delay derive from the holder's {@link Cost} and the model's
+ * recent latencies ({@link Resilience}) plus the holder's reported queue time. Both apply only with
+ * enough samples, only to idempotent requests, and only on the entry node, which knows the full
+ * deadline. Retrying an attempt that provably reached no executor costs no budget. A node is used
+ * neither as holder nor as relay if an attempt is pending there or may have been lost there.
  *
  * <p>A request that ends as overloaded adds nothing to the budgets. Extra attempts thus stay in
  * proportion to the requests that the mesh can serve, however many arrive.
+ *
+ * <p>One in twenty requests is hedged although nothing has failed, so a hedge never takes a dearer
+ * link than the first attempt.
  *
  * <p>A backup is a hedge without a delay, and has the same conditions. It starts only if it is
  * expected to take less than the hedge delay, so that it would have won for at least one in twenty
@@ -96,6 +100,9 @@ public final class Dispatch {
 
   /** Factor by which the time-out grows when timed-out nodes are retried. */
   private static final int TIMEOUT_BACKOFF = 8;
+
+  /** Keeps the time of a decision independent of the number of holders. */
+  private static final int MAX_COMPARED_HOLDERS = 16;
 
   private static final String LOADS = " was loading the model";
 
@@ -196,13 +203,14 @@ public final class Dispatch {
     }
     RouterContract.require(router, backup, withExclusions(), view);
     long now = view.nowNanos();
-    NodeId holder = backup instanceof Action.Forward forward ? forward.holder() : view.self();
+    NodeId holder = holderOf(view, backup);
     long expectedNanos =
         view.node(holder).map(node -> node.estimate(request.bytes()).totalNanos()).orElse(NEVER);
     RouteDecision decision = new RouteDecision(backup, List.of(), List.of());
     if (leadsToWarmHolder(view, decision)
         && leadsToHealthyNode(view, decision)
-        && expectedNanos < resilience.latencies().hedgeNanos(now, request.model())
+        && expectedNanos
+            < resilience.latencies().hedgeNanos(now, latencyKey(), pending.get(0).runNanos)
         && resilience.backups().tryTake(now)) {
       startAttempt(view, decision, steps);
       pending.get(1).backup = true;
@@ -360,9 +368,18 @@ public final class Dispatch {
       return;
     }
     RouteDecision decision = decide(view).decision();
-    if (leadsToWarmHolder(view, decision) && resilience.hedges().tryTake(view.nowNanos())) {
+    if (leadsToWarmHolder(view, decision)
+        && pricePerGb(view, holderOf(view, decision.action()))
+            <= pricePerGb(view, pending.get(0).holder)
+        && resilience.hedges().tryTake(view.nowNanos())) {
       startAttempt(view, decision, steps);
     }
+  }
+
+  private static double pricePerGb(ClusterView view, NodeId holder) {
+    return view.node(holder)
+        .map(node -> node.place().pricePerGb())
+        .orElse(Double.POSITIVE_INFINITY);
   }
 
   /**
@@ -402,7 +419,7 @@ public final class Dispatch {
       resilience.onBackupWon();
     }
     if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {
-      resilience.latencies().add(now, request.model(), now - answered.sentNanos);
+      resilience.latencies().add(now, latencyKey(), now - answered.sentNanos - answered.runNanos);
     }
     earnBudget();
     end(now, Failure.Kind.CANCELLED, steps);
@@ -575,21 +592,53 @@ public final class Dispatch {
     boolean cold = isCold(view, action);
     boolean timed = request.isEntering() && request.repeatable() && !cold;
     Latencies latencies = resilience.latencies();
-    long allowed = timed ? latencies.timeoutNanos(now, request.model()) : -1;
+    long run = timed ? expectedRunNanos(view, holderOf(view, action)) : 0;
+    long allowed = timed ? latencies.timeoutNanos(now, latencyKey(), run) : -1;
     // A hedge that has nowhere to go would still cost each request a timer of a few milliseconds.
     boolean hedged =
         timed
             && pending.isEmpty()
             && view.holders(request.model()).hasSeveralWarm(request.version());
-    long hedge = hedged ? latencies.hedgeNanos(now, request.model()) : -1;
+    long hedge = hedged ? latencies.hedgeNanos(now, latencyKey(), run) : -1;
     long timeout =
         allowed < 0 ? NEVER : Math.min(allowed, NEVER / timeoutMultiplier) * timeoutMultiplier;
     PendingAttempt attempt =
         new PendingAttempt(attemptCount, action, view.self(), cold, now, timeout);
     long queue = view.node(attempt.holder).map(there -> there.load().queueNanos()).orElse(0L);
+    attempt.runNanos = run;
     attempt.timeoutNanos = after(after(now, attempt.allowedNanos), queue);
     hedgeNanos = hedge < 0 ? NEVER : after(after(now, hedge), queue);
     return attempt;
+  }
+
+  private Latencies.Key latencyKey() {
+    return new Latencies.Key(request.model(), Cost.sizeClass(request.work()));
+  }
+
+  private static NodeId holderOf(ClusterView view, Action action) {
+    return action instanceof Action.Forward forward ? forward.holder() : view.self();
+  }
+
+  /**
+   * Returns the run time by the holder's cost, or else by that of another holder; 0 if none is
+   * known.
+   */
+  private long expectedRunNanos(ClusterView view, NodeId holder) {
+    if (request.work() == 0) {
+      return 0;
+    }
+    Cost cost = view.cost(holder, request.model());
+    if (cost != null) {
+      return cost.nanos(request.work());
+    }
+    return view.holders(request.model()).wanted(request.version()).values().stream()
+        .flatMap(List::stream)
+        .limit(MAX_COMPARED_HOLDERS)
+        .map(other -> view.cost(other, request.model()))
+        .filter(Objects::nonNull)
+        .mapToLong(known -> known.nanos(request.work()))
+        .max()
+        .orElse(0);
   }
 
   /** True if the chosen holder must load the model first. */

@@ -3,6 +3,7 @@ package io.rhizome.scheduler;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one node as seen by a router.
@@ -70,8 +71,24 @@ public record NodeView(
         id, standing, reachability, rttNanos, 0, Load.UNKNOWN, Long.MAX_VALUE, 0, place);
   }
 
+  /** Returns this node as a request with that work meets it; unchanged if the cost is unknown. */
+  public NodeView forWork(@Nullable Cost cost, long work) {
+    return cost == null
+        ? this
+        : new NodeView(
+            id,
+            standing,
+            reachability,
+            rttNanos,
+            transferNanosPerKib,
+            cost.applyTo(load, work),
+            loadAgeNanos,
+            outstanding,
+            place);
+  }
+
   /** True if the node is suspected, ejected or unreachable. */
-  boolean isDoubted() {
+  public boolean isDoubted() {
     return standing != Standing.WELL || reachability instanceof Reachability.None;
   }
 

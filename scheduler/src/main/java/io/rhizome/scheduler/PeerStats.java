@@ -49,6 +49,11 @@ final class PeerStats {
   /** The reported run times of models. The one that was used longest ago comes first. */
   private final Map<String, Long> modelTimes = new LinkedHashMap<>(2, 0.75f, true);
 
+  /** The reported costs of the models in {@link #modelTimes}. */
+  private final Map<String, ReportedCost> costs = new LinkedHashMap<>(2);
+
+  private record ReportedCost(Cost cost, long idleSinceNanos) {}
+
   /** The model that the latest report named as the peer's only one. */
   private @Nullable String onlyModel;
 
@@ -93,6 +98,7 @@ final class PeerStats {
    */
   synchronized void onFailure(long nowNanos) {
     decayFromNanos = nowNanos;
+    costs.replaceAll((model, known) -> new ReportedCost(known.cost(), nowNanos));
   }
 
   /** Records the round-trip time of a load probe, and the steady service time in its reply. */
@@ -112,9 +118,16 @@ final class PeerStats {
   }
 
   /** Records the run time of a model. Call it before the report's service times are recorded. */
-  synchronized void onModelTime(String model, long nanos) {
+  synchronized void onModelTime(long nowNanos, String model, Load report) {
     if (model.isEmpty()) {
       return;
+    }
+    long nanos = report.modelNanos();
+    Cost cost = report.cost();
+    if (cost == null) {
+      costs.remove(model);
+    } else {
+      costs.put(model, new ReportedCost(cost, nowNanos - cost.idleNanos()));
     }
     if (onlyModel != null && !onlyModel.equals(model)) {
       // The peer's times may now include another model.
@@ -124,8 +137,16 @@ final class PeerStats {
     onlyModel = nanos == ModelRunTimes.ONLY_MODEL ? model : null;
     modelTimes.put(model, nanos);
     if (modelTimes.size() > ModelRunTimes.MAX_MODELS) {
-      modelTimes.remove(modelTimes.keySet().iterator().next());
+      String oldest = modelTimes.keySet().iterator().next();
+      modelTimes.remove(oldest);
+      costs.remove(oldest);
     }
+  }
+
+  /** Returns the cost of a model as of now; null if the peer has reported none. */
+  synchronized @Nullable Cost cost(long nowNanos, String model) {
+    ReportedCost known = costs.get(model);
+    return known == null ? null : known.cost().withIdle(nowNanos - known.idleSinceNanos());
   }
 
   /** See {@link ClusterView#modelNanos}. */

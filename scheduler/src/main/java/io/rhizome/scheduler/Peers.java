@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the load, latency and health of peers from request traffic, and passes load reports to the
@@ -51,6 +52,22 @@ public final class Peers {
   /** Returns this node's {@link ModelRunTimes#nanos}, with which those of peers are compared. */
   public long ownModelNanos(String model) {
     return ownRuns.nanos(model);
+  }
+
+  /** Returns this node's load as its report for a model. */
+  public Load report(long nowNanos, Load own, String model) {
+    return own.withModelNanos(ownRuns.nanos(model)).withCost(ownCost(nowNanos, model));
+  }
+
+  /** Returns the cost of a model at this node; null if it has not run here. */
+  public @Nullable Cost ownCost(long nowNanos, String model) {
+    return ownRuns.cost(nowNanos, model);
+  }
+
+  /** See {@link ClusterView#cost}. */
+  public @Nullable Cost cost(long nowNanos, NodeId peer, String model) {
+    PeerStats known = stats.get(peer);
+    return known == null ? null : known.cost(nowNanos, model);
   }
 
   /** See {@link ClusterView#modelNanos}. */
@@ -100,7 +117,7 @@ public final class Peers {
       long nowNanos, NodeId peer, String model, long networkNanos, long bytes, Load load) {
     PeerStats known = of(peer);
     known.onNetwork(nowNanos, networkNanos, bytes);
-    known.onModelTime(model, load.modelNanos());
+    known.onModelTime(nowNanos, model, load);
     known.onResponseServiceTime(load.serviceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onAnswer(peer);
@@ -127,7 +144,7 @@ public final class Peers {
 
   /** Records the reply to a load probe. {@code model} is empty if the probe named none. */
   public void onLoad(long nowNanos, long askedAtNanos, NodeId peer, String model, Load load) {
-    of(peer).onModelTime(model, load.modelNanos());
+    of(peer).onModelTime(nowNanos, model, load);
     of(peer).onProbeReply(nowNanos, nowNanos - askedAtNanos, load.steadyServiceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onLoad(peer);

@@ -24,6 +24,9 @@ final class PendingAttempt {
   /** The allowed duration, excluding queue time; {@link Long#MAX_VALUE} if unlimited. */
   final long allowedNanos;
 
+  /** The expected run time at the holder; 0 if it is unknown. */
+  long runNanos;
+
   /** The time at which the attempt times out. */
   long timeoutNanos;
 

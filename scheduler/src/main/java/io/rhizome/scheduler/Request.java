@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param repeatable true if the request is idempotent; otherwise it is never resent after any of
  *     its bytes were sent
  * @param alias the policy-defined alias that the client used for {@code model}; empty if none
+ * @param work the estimated tokens of its texts, or {@link Cost#ROW_WORK} for each image, second of
+ *     sound or row; 0 if unknown
  */
 public record Request(
     String model,
@@ -30,7 +32,8 @@ public record Request(
     Priority priority,
     Client client,
     boolean repeatable,
-    String alias) {
+    String alias,
+    long work) {
   /** Hop limit of a request that a client just sent. */
   public static final int DEFAULT_HOP_LIMIT = 4;
 
@@ -99,6 +102,19 @@ public record Request(
     public static final Client NOBODY = new Client("", "", "");
   }
 
+  /** A request whose work is unknown. */
+  public Request(
+      String model,
+      long version,
+      long bytes,
+      Path path,
+      Priority priority,
+      Client client,
+      boolean repeatable,
+      String alias) {
+    this(model, version, bytes, path, priority, client, repeatable, alias, 0);
+  }
+
   /** A request for a model by the model's own name. */
   public Request(
       String model,
@@ -123,32 +139,38 @@ public record Request(
 
   /** Returns a copy with the given path. */
   public Request withPath(Path other) {
-    return new Request(model, version, bytes, other, priority, client, repeatable, alias);
+    return new Request(model, version, bytes, other, priority, client, repeatable, alias, work);
+  }
+
+  /** Returns a copy with the given size and work. */
+  public Request withSize(long otherBytes, long otherWork) {
+    return new Request(
+        model, version, otherBytes, path, priority, client, repeatable, alias, otherWork);
   }
 
   /** Returns a copy with the given version. */
   public Request withVersion(long other) {
-    return new Request(model, other, bytes, path, priority, client, repeatable, alias);
+    return new Request(model, other, bytes, path, priority, client, repeatable, alias, work);
   }
 
   /** Returns a copy with the given priority. */
   public Request withPriority(Priority other) {
-    return new Request(model, version, bytes, path, other, client, repeatable, alias);
+    return new Request(model, version, bytes, path, other, client, repeatable, alias, work);
   }
 
   /** Returns a copy with the given client. */
   public Request withClient(Client other) {
-    return new Request(model, version, bytes, path, priority, other, repeatable, alias);
+    return new Request(model, version, bytes, path, priority, other, repeatable, alias, work);
   }
 
   /** Returns a copy that is not idempotent. */
   public Request once() {
-    return new Request(model, version, bytes, path, priority, client, false, alias);
+    return new Request(model, version, bytes, path, priority, client, false, alias, work);
   }
 
   /** Returns a copy with the given alias; empty for none. */
   public Request withAlias(String name) {
-    return new Request(model, version, bytes, path, priority, client, repeatable, name);
+    return new Request(model, version, bytes, path, priority, client, repeatable, name, work);
   }
 
   /** The names that policy rules match against: the alias, if any, and the model's name. */

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Reachability;
 import io.rhizome.scheduler.RouteDecision.Action;
+import io.rhizome.scheduler.resilience.Latencies;
 import io.rhizome.scheduler.resilience.Resilience;
 import io.rhizome.scheduler.routers.HotCold;
 import java.util.List;
@@ -40,7 +41,7 @@ class DispatchBackupTest extends DispatchFixture {
 
   private void slowAnswersTake(long millis) {
     for (int i = 0; i < 100; i++) {
-      shared.latencies().add(0, MODEL, (i < 10 ? millis : 150) * MILLI);
+      shared.latencies().add(0, new Latencies.Key(MODEL, 0), (i < 10 ? millis : 150) * MILLI);
     }
   }
 

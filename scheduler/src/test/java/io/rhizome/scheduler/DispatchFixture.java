@@ -119,16 +119,16 @@ abstract class DispatchFixture {
   /** Records many latencies of 10 ms for the model. */
   final void answersTake10Millis() {
     for (int i = 0; i < 100; i++) {
-      resilience.latencies().add(0, MODEL, 10 * MILLI);
+      resilience.latencies().add(0, new Latencies.Key(MODEL, 0), 10 * MILLI);
     }
   }
 
   final long timeout() {
-    return resilience.latencies().timeoutNanos(0, MODEL);
+    return resilience.latencies().timeoutNanos(0, new Latencies.Key(MODEL, 0), 0);
   }
 
   final long hedge() {
-    return resilience.latencies().hedgeNanos(0, MODEL);
+    return resilience.latencies().hedgeNanos(0, new Latencies.Key(MODEL, 0), 0);
   }
 
   final Router always(Action action) {

@@ -106,7 +106,7 @@ class DispatchPropertyTest {
         views.add(randomViews(self, nodes));
       }
       for (int i = 0; i < 20; i++) {
-        resilience.latencies().add(time.now(), MODEL, 10 * MILLI);
+        resilience.latencies().add(time.now(), new Latencies.Key(MODEL, 0), 10 * MILLI);
       }
     }
 

@@ -186,7 +186,8 @@ class DispatchTest extends DispatchFixture {
     Dispatch further = dispatch(REQUEST.withPath(new Path(List.of(node(9)), 3, null)));
     further.start(holders(0, 0));
     further.onAnswer(holders(900 * MILLI, 0), 1, null);
-    assertThat(resilience.latencies().timeoutNanos(0, MODEL)).isEqualTo(100 * MILLI);
+    assertThat(resilience.latencies().timeoutNanos(0, new Latencies.Key(MODEL, 0), 0))
+        .isEqualTo(100 * MILLI);
   }
 
   @Test

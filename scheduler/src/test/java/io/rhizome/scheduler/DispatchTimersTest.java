@@ -14,6 +14,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.scheduler.DispatchError.Kind;
 import io.rhizome.scheduler.Request.Path;
 import io.rhizome.scheduler.RouteDecision.Action;
+import io.rhizome.scheduler.resilience.Latencies;
 import io.rhizome.scheduler.resilience.Resilience;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -153,7 +154,7 @@ class DispatchTimersTest extends DispatchFixture {
   @Test
   void usesOnlyTheDeadlineWithTooFewLatencySamples() {
     for (int i = 0; i < 19; i++) {
-      resilience.latencies().add(0, MODEL, MILLI);
+      resilience.latencies().add(0, new Latencies.Key(MODEL, 0), MILLI);
     }
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2));

@@ -108,6 +108,12 @@ public final class Admission<W> {
   private long lastLiveNanos;
   private int waiting;
   private int running;
+
+  /** The number of queued requests whose cost is known, and the sum of these costs. */
+  private int costed;
+
+  private long queuedCostNanos;
+
   private final RunTimes runTimes = new RunTimes();
 
   /** Creates an idle admission controller for the executor. */
@@ -401,7 +407,8 @@ public final class Admission<W> {
   private boolean isHopeless(long nowNanos, Ticket<W> ticket, QueueShedder shedder) {
     return shedder.isStale(nowNanos, nowNanos - ticket.queuedNanos)
         || (shedder.isShedding(nowNanos)
-            && ticket.deadlineNanos() - nowNanos < Math.round(runTimes.nanos(nowNanos)));
+            && ticket.deadlineNanos() - nowNanos
+                < (ticket.costNanos > 0 ? ticket.costNanos : Math.round(runTimes.nanos(nowNanos))));
   }
 
   private Priority mostUrgentWaiting() {
@@ -465,10 +472,14 @@ public final class Admission<W> {
     queue(ticket.priority()).add(ticket);
     waitingByModel.merge(ticket.model(), 1, Integer::sum);
     waiting++;
+    costed += Long.signum(ticket.costNanos);
+    queuedCostNanos += ticket.costNanos;
   }
 
   private void onDequeued(Ticket<W> ticket) {
     waiting--;
+    costed -= Long.signum(ticket.costNanos);
+    queuedCostNanos -= ticket.costNanos;
     if (waitingByModel.merge(ticket.model(), -1, Integer::sum) <= 0) {
       waitingByModel.remove(ticket.model());
     }
@@ -515,7 +526,8 @@ public final class Admission<W> {
         ahead += queue(other).size();
       }
     }
-    double perRequest = runTimes.nanos(nowNanos) / limit.now();
+    double meanNanos = costed == 0 ? runTimes.nanos(nowNanos) : (double) queuedCostNanos / costed;
+    double perRequest = meanNanos / limit.now();
     // Higher-priority requests keep arriving at their current rate and overtake this one.
     double urgent = moreUrgentRate(nowNanos, priority) * perRequest / NANOS_PER_SECOND;
     return Math.round((ahead + 1) * perRequest / Math.max(LEAST_SHARE, 1 - urgent));

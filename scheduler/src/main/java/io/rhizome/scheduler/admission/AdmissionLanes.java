@@ -27,7 +27,7 @@ public final class AdmissionLanes<W> {
 
   private final List<Admission<W>> lanes = new ArrayList<>();
 
-  /** The times of all lanes, because routers do not know the size of a request. */
+  /** The times of all lanes, for routers that do not know the cost of a request. */
   private final RunTimes runTimes = new RunTimes();
 
   /** Creates idle lanes. */
@@ -92,6 +92,11 @@ public final class AdmissionLanes<W> {
         queueNanos,
         Math.round(runTimes.nanos(nowNanos)),
         runTimes.steadyNanos());
+  }
+
+  /** Returns the queue time of a request of one part. */
+  public long shortQueueNanos(long nowNanos) {
+    return lanes.get(0).load(nowNanos).queueNanos();
   }
 
   /** The number of queued requests. */

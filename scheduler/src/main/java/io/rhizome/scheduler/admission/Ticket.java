@@ -21,6 +21,9 @@ public final class Ticket<W> {
   long handedNanos;
   long queuedNanos;
 
+  /** The workers' expected time for it; 0 if it is unknown. */
+  long costNanos;
+
   /** The index of its lane in {@link AdmissionLanes}. */
   int lane;
 
@@ -76,6 +79,11 @@ public final class Ticket<W> {
     this.deadlineNanos = deadlineNanos;
     this.batch = batch;
     this.work = work;
+  }
+
+  /** Sets the workers' expected time for the request. Call it before the request is offered. */
+  public void setCost(long workerNanos) {
+    costNanos = workerNanos;
   }
 
   String model() {

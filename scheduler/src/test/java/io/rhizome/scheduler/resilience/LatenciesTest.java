@@ -12,14 +12,14 @@ class LatenciesTest {
 
   private void add(int times, String model, long nanos) {
     for (int i = 0; i < times; i++) {
-      latencies.add(0, model, nanos);
+      latencies.add(0, new Latencies.Key(model, 0), nanos);
     }
   }
 
   @Test
   void hasNoTimeoutOrHedgeDelayWithoutSamples() {
-    assertThat(latencies.timeoutNanos(0, "digits")).isEqualTo(-1);
-    assertThat(latencies.hedgeNanos(0, "digits")).isEqualTo(-1);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("digits", 0), 0)).isEqualTo(-1);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("digits", 0), 0)).isEqualTo(-1);
   }
 
   @Test
@@ -27,9 +27,12 @@ class LatenciesTest {
     add(100, "small", 8 * MILLI);
     add(100, "large", 800 * MILLI);
 
-    assertThat(latencies.hedgeNanos(0, "small")).isBetween(8 * MILLI, 9 * MILLI);
-    assertThat(latencies.hedgeNanos(0, "large")).isBetween(800 * MILLI, 900 * MILLI);
-    assertThat(latencies.timeoutNanos(0, "large")).isBetween(4_000 * MILLI, 4_500 * MILLI);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("small", 0), 0))
+        .isBetween(8 * MILLI, 9 * MILLI);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("large", 0), 0))
+        .isBetween(800 * MILLI, 900 * MILLI);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("large", 0), 0))
+        .isBetween(4_000 * MILLI, 4_500 * MILLI);
   }
 
   @Test
@@ -38,8 +41,10 @@ class LatenciesTest {
     add(40, "digits", 100 * MILLI);
     add(20, "digits", 200 * MILLI);
 
-    assertThat(latencies.hedgeNanos(0, "digits")).isBetween(100 * MILLI, 113 * MILLI);
-    assertThat(latencies.timeoutNanos(0, "digits")).isBetween(500 * MILLI, 565 * MILLI);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("digits", 0), 0))
+        .isBetween(100 * MILLI, 113 * MILLI);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("digits", 0), 0))
+        .isBetween(500 * MILLI, 565 * MILLI);
   }
 
   @Test
@@ -47,22 +52,23 @@ class LatenciesTest {
     add(980, "digits", 10 * MILLI);
     add(20, "digits", 2_000 * MILLI);
 
-    assertThat(latencies.timeoutNanos(0, "digits")).isEqualTo(100 * MILLI);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("digits", 0), 0)).isEqualTo(100 * MILLI);
   }
 
   @Test
   void timeoutAndHedgeDelayHaveMinimums() {
     add(100, "digits", 1);
 
-    assertThat(latencies.timeoutNanos(0, "digits")).isEqualTo(100 * MILLI);
-    assertThat(latencies.hedgeNanos(0, "digits")).isEqualTo(2 * MILLI);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("digits", 0), 0)).isEqualTo(100 * MILLI);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("digits", 0), 0)).isEqualTo(2 * MILLI);
   }
 
   @Test
   void hugeLatenciesDoNotOverflow() {
     add(100, "digits", Long.MAX_VALUE);
 
-    assertThat(latencies.timeoutNanos(0, "digits")).isGreaterThan(Long.MAX_VALUE / 2);
+    assertThat(latencies.timeoutNanos(0, new Latencies.Key("digits", 0), 0))
+        .isGreaterThan(Long.MAX_VALUE / 2);
   }
 
   @Test
@@ -73,7 +79,7 @@ class LatenciesTest {
     add(100, "one more", MILLI);
     add(100, "model7", MILLI);
 
-    assertThat(latencies.hedgeNanos(0, "one more")).isEqualTo(-1);
-    assertThat(latencies.hedgeNanos(0, "model7")).isPositive();
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("one more", 0), 0)).isEqualTo(-1);
+    assertThat(latencies.hedgeNanos(0, new Latencies.Key("model7", 0), 0)).isPositive();
   }
 }

@@ -4,6 +4,7 @@ package io.rhizome.node.protocol;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.ModelCost;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  * optional router payload: name length (1), name in UTF-8, payload length (1), payload
  * optional time of the model: tag = 77 (1), modelNanos (8)
  * optional timing: tag = 84 (1), the five parts of a RequestTiming in microseconds (4 each)
+ * optional cost: tag = 67 (1), the four fields of a ModelCost (8 each)
  * </pre>
  *
- * <p>An absent alternative or payload is all zeros if another part follows it. If both are absent,
- * the alternative is left out: readers expect one only if 64 bytes remain. Invalid payloads and
- * extra bytes from newer nodes are ignored.
+ * <p>An absent alternative or payload is all zeros if another part follows it. If both are absent
+ * and less than 64 bytes follow, the alternative is left out: readers expect one only if 64 bytes
+ * remain. Invalid payloads and extra bytes from newer nodes are ignored.
  *
  * @param outcome the request's outcome at the receiver
  * @param inFlight the requests running and queued at the receiver
@@ -41,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param modelNanos the mean run time of the requested model; -1 if unknown; 0 if the receiver has
  *     run no other model, and from nodes of 0.4
  * @param timing the parts of an answered unary request's time; null from nodes up to 0.5
+ * @param cost the cost of the requested model; null if it is unknown, and from nodes up to 0.5
  */
 public record HopReport(
     Outcome outcome,
@@ -53,7 +56,8 @@ public record HopReport(
     @Nullable Alternative alternative,
     @Nullable Payload payload,
     long modelNanos,
-    @Nullable RequestTiming timing) {
+    @Nullable RequestTiming timing,
+    @Nullable ModelCost cost) {
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
@@ -73,6 +77,8 @@ public record HopReport(
   private static final int MODEL_SIZE = 1 + 8;
   private static final byte TIMING_TAG = 84;
   private static final int TIMING_SIZE = 1 + RequestTiming.ENCODED_BYTES;
+  private static final byte COST_TAG = 67;
+  private static final int COST_SIZE = 1 + 4 * 8;
   private static final NodeId NO_NODE = NodeId.of(new byte[NodeId.BYTES]);
 
   /**
@@ -150,6 +156,7 @@ public record HopReport(
         alternative,
         payload,
         modelNanos,
+        null,
         null);
   }
 
@@ -166,7 +173,8 @@ public record HopReport(
         alternative,
         payload,
         modelNanos,
-        parts);
+        parts,
+        cost);
   }
 
   /** Returns a copy with the given alternative. */
@@ -182,7 +190,8 @@ public record HopReport(
         other,
         payload,
         modelNanos,
-        timing);
+        timing,
+        cost);
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
@@ -200,7 +209,8 @@ public record HopReport(
             alternative,
             payload,
             modelNanos,
-            timing);
+            timing,
+            cost);
   }
 
   /** The outcome of a request at a peer. */
@@ -244,11 +254,18 @@ public record HopReport(
     int payloadSize =
         EMPTY_PAYLOAD_SIZE
             + (payload == null || name == null ? 0 : name.length + payload.bytes.size());
-    int taggedSize = (modelNanos == 0 ? 0 : MODEL_SIZE) + (timing == null ? 0 : TIMING_SIZE);
+    int taggedSize =
+        (modelNanos == 0 ? 0 : MODEL_SIZE)
+            + (timing == null ? 0 : TIMING_SIZE)
+            + (cost == null ? 0 : COST_SIZE);
     int tailSize = payload == null && taggedSize == 0 ? 0 : payloadSize + taggedSize;
     ByteBuffer out =
         ByteBuffer.allocate(
-                SIZE + (other == null && payload == null ? 0 : ALTERNATIVE_SIZE) + tailSize)
+                SIZE
+                    + (other == null && payload == null && tailSize < ALTERNATIVE_SIZE
+                        ? 0
+                        : ALTERNATIVE_SIZE)
+                    + tailSize)
             .put(FORMAT)
             .put((byte) outcome.code)
             .putInt(inFlight)
@@ -279,6 +296,13 @@ public record HopReport(
     if (timing != null) {
       timing.encode(out.put(TIMING_TAG));
     }
+    if (cost != null) {
+      out.put(COST_TAG)
+          .putLong(cost.getFixedNanos())
+          .putLong(cost.getNanosPerWork())
+          .putLong(cost.getIdleNanos())
+          .putLong(cost.getSkippedQueueNanos());
+    }
     return out.array();
   }
 
@@ -301,7 +325,17 @@ public record HopReport(
         in.remaining() >= ALTERNATIVE_SIZE ? alternative(in) : null,
         in.hasRemaining() ? payload(in) : null,
         skipTag(in, MODEL_TAG, MODEL_SIZE) ? Math.max(-1, in.getLong()) : 0,
-        skipTag(in, TIMING_TAG, TIMING_SIZE) ? RequestTiming.decode(in) : null);
+        skipTag(in, TIMING_TAG, TIMING_SIZE) ? RequestTiming.decode(in) : null,
+        skipTag(in, COST_TAG, COST_SIZE) ? cost(in) : null);
+  }
+
+  private static ModelCost cost(ByteBuffer in) {
+    return ModelCost.newBuilder()
+        .setFixedNanos(in.getLong())
+        .setNanosPerWork(in.getLong())
+        .setIdleNanos(in.getLong())
+        .setSkippedQueueNanos(in.getLong())
+        .build();
   }
 
   /** Consumes the next byte if it is the tag of a complete part. */

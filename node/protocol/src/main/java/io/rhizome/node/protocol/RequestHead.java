@@ -96,6 +96,28 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     return false;
   }
 
+  /**
+   * Returns the largest first dimension of a request's inputs, at least 1. Skips all tensor data.
+   */
+  public static long countRows(byte[] message) {
+    CodedInputStream in = CodedInputStream.newInstance(message);
+    long rows = 1;
+    try {
+      while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
+        int outerLimit = NestedFields.enter(in);
+        if (skipTo(in, ModelInferRequest.InferInputTensor.SHAPE_FIELD_NUMBER)
+            && in.readRawVarint32() > 0) {
+          rows = Math.max(rows, in.readInt64());
+        }
+        in.skipRawBytes(in.getBytesUntilLimit());
+        in.popLimit(outerLimit);
+      }
+    } catch (IOException e) {
+      // The node that parses the request reports the error.
+    }
+    return Math.max(1, Math.min(rows, message.length));
+  }
+
   /** Reads a string and compares it, without copying one of another length. */
   private static boolean readsAs(CodedInputStream in, ByteString expected) throws IOException {
     int length = in.readRawVarint32();

@@ -62,12 +62,9 @@ public final class AdmissionDriver {
    *
    * @param ranNanos the execution time; -1 if execution never started
    */
-  void ended(Ticket<Run> ticket, String model, long ranNanos) {
+  void ended(Ticket<Run> ticket, long ranNanos) {
     Admission.Change<Run> change;
     synchronized (admission) {
-      if (ranNanos >= 0) {
-        runTimes.add(model, ranNanos / ticket.call().size());
-      }
       change = admission.onEnd(clock.getAsLong(), ticket, ranNanos);
     }
     notifyRuns(change);
@@ -86,7 +83,10 @@ public final class AdmissionDriver {
 
   Load load(long nowNanos) {
     synchronized (admission) {
-      return admission.load(nowNanos);
+      Load load = admission.load(nowNanos);
+      runTimes.setSkippedQueue(
+          load.queueNanos() == 0 ? 0 : load.queueNanos() - admission.shortQueueNanos(nowNanos));
+      return load;
     }
   }
 

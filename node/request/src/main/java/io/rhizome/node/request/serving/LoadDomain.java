@@ -6,6 +6,7 @@ import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
+import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.PromptHistory;
 import java.util.Optional;
@@ -31,8 +32,8 @@ record LoadDomain(
     Supplier<Optional<Forecast>> ownForecast,
     EngineCache cache,
     PromptHistory prompts) {
-  /** Returns the cluster view with this domain's load. */
-  ClusterView view(long nowNanos) {
-    return views.current(nowNanos, peers, ownLoad);
+  /** Returns the cluster view with this domain's load, as a request meets it. */
+  ClusterView view(long nowNanos, Request request) {
+    return views.current(nowNanos, peers, ownLoad, request);
   }
 }

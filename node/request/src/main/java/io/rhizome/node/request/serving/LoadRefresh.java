@@ -23,7 +23,7 @@ final class LoadRefresh {
       Timers timers,
       long nowNanos,
       Runnable route) {
-    ClusterView view = domain.view(nowNanos);
+    ClusterView view = domain.view(nowNanos, request);
     if (view.holders(request.model()).all(0).size() > 1) {
       domain.prompts().onForecast(nowNanos, view.self(), domain.ownForecast().get().orElse(null));
     }

@@ -53,6 +53,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private final Inference inference;
   private final String path;
   private final boolean ofBatchClass;
+  private final long work;
   private final RunTimer timing;
   private final Listener end;
   private final Ticket<AdmissionDriver.Run> ticket;
@@ -87,6 +88,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     this.timing = timing;
     this.end = end;
     Request request = inbound.request();
+    this.work = request.work();
     this.ofBatchClass = request.priority() == Priority.BATCH;
     this.ticket =
         new Ticket<>(
@@ -146,6 +148,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     }
     LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
     timing.queued();
+    run.ticket.setCost(node.admission().runTimes().workerNanos(manifest.name(), run.work));
     node.admission().offer(run.ticket, node.executor().parts(run.inference));
     return run;
   }
@@ -249,7 +252,16 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onCompleted() {
-    node.admission().ended(ticket, model.name(), timing.workerNanos());
+    int sharing = ticket.call().size();
+    node.admission()
+        .runTimes()
+        .add(
+            node.clock().getAsLong(),
+            model.name(),
+            work,
+            Math.max(0, timing.ranNanos()) / sharing,
+            Math.max(0, timing.workerNanos()) / sharing);
+    node.admission().ended(ticket, timing.workerNanos());
     InputStream answer = response;
     if (answer == null) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
@@ -261,7 +273,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onFailed(InferenceException failure) {
-    node.admission().ended(ticket, model.name(), timing.workerNanos());
+    node.admission().ended(ticket, timing.workerNanos());
     fail(ServingError.of(failure));
   }
 

@@ -11,6 +11,7 @@ import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.node.request.serving.view.RouterPayloads;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
@@ -156,7 +157,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   @Override
   public ClusterView view() {
-    return domain.view(node.clock().getAsLong());
+    return domain.view(node.clock().getAsLong(), request);
   }
 
   @Override
@@ -322,7 +323,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
             report.queueNanos(),
             report.serviceNanos(),
             0,
-            report.modelNanos()),
+            report.modelNanos(),
+            RequestCosts.fromMessage(report.cost())),
         report.elapsedNanos(),
         retryNanos,
         payload == null ? null : RouterPayloads.read(payload),

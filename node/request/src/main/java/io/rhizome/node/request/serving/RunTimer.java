@@ -81,7 +81,7 @@ final class RunTimer {
    * Returns the model's execution time without the waits between its parts, or -1 if it never
    * started.
    */
-  private long ranNanos() {
+  long ranNanos() {
     if (startedNanos == 0) {
       return -1;
     }

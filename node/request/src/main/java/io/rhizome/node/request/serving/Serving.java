@@ -27,6 +27,7 @@ import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
+import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.node.request.serving.view.ClusterViewBuilder;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.node.request.serving.view.RouterPayloads;
@@ -273,7 +274,8 @@ public final class Serving {
     InboundRequest limited =
         new InboundRequest(
             inbound.message(),
-            applyLimits(inbound.request(), limits),
+            applyLimits(inbound.request(), limits)
+                .withSize(inbound.request().bytes(), RequestCosts.workOf(inbound.message())),
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),
             inbound.caller(),
@@ -545,7 +547,9 @@ public final class Serving {
         retryNanos,
         null,
         null,
-        load.modelNanos());
+        load.modelNanos(),
+        null,
+        RequestCosts.toMessage(load.cost()));
   }
 
   /** At a leaf, finds far holders unless a followed member may serve the request. Never fails. */
@@ -562,7 +566,7 @@ public final class Serving {
 
   /** Returns the view with the loads that matter for the request's model. */
   public ClusterView view(Request request) {
-    return domains.of(request.model()).view(clock.getAsLong());
+    return domains.of(request.model()).view(clock.getAsLong(), request);
   }
 
   /** Suggests another holder for a request rejected as overloaded; null if none is known. */
@@ -593,10 +597,8 @@ public final class Serving {
   /** Returns this node's load in the model's {@link LoadDomain}. */
   public Load load(String model) {
     LoadDomain domain = domains.of(model);
-    return domain
-        .ownLoad()
-        .apply(clock.getAsLong())
-        .withModelNanos(domain.peers().ownModelNanos(model));
+    long nowNanos = clock.getAsLong();
+    return domain.peers().report(nowNanos, domain.ownLoad().apply(nowNanos), model);
   }
 
   /** Returns the named router's payload for a load probe, or null if it has none. */

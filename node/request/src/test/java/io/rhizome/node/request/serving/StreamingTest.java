@@ -20,6 +20,7 @@ import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -356,7 +357,7 @@ class StreamingTest {
         .context()
         .domains()
         .of("digits")
-        .view(mesh.now())
+        .view(mesh.now(), Request.entering("digits", 0, 0))
         .node(A)
         .orElseThrow()
         .outstanding();

@@ -35,6 +35,7 @@ import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.reply.GrpcReply;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -44,6 +45,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +114,7 @@ public final class ForwardService {
             .setServiceNanos(load.serviceNanos())
             .setSteadyServiceNanos(load.steadyServiceNanos())
             .setModelNanos(load.modelNanos());
+    Optional.ofNullable(RequestCosts.toMessage(load.cost())).ifPresent(answer::setCost);
     HopReport.Payload payload = serving.routerPayload(request.getRouter(), request.getModel());
     if (payload != null) {
       answer.setWord(payload.bytes());

@@ -31,6 +31,7 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.request.serving.Forwarder;
 import io.rhizome.node.request.serving.TraceContext;
+import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
 import java.io.IOException;
@@ -206,7 +207,8 @@ public final class GrpcForwarder implements Forwarder {
             load.getQueueNanos(),
             load.getServiceNanos(),
             load.getSteadyServiceNanos(),
-            load.getModelNanos());
+            load.getModelNanos(),
+            load.hasCost() ? RequestCosts.fromMessage(load.getCost()) : null);
     answer.onForecast(load.hasForecast() ? ForecastMessages.fromMessage(load.getForecast()) : null);
     if (load.hasCache()) {
       PromptCache cache = load.getCache();

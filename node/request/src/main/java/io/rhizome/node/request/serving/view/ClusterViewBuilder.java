@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
@@ -84,12 +85,18 @@ public final class ClusterViewBuilder {
 
   /** Returns the current view, with the load of one {@code LoadDomain}. */
   public ClusterView current(long nowNanos, Peers peerStats, LongFunction<Load> here) {
+    return current(nowNanos, peerStats, here, null);
+  }
+
+  /** Returns the same for one request: each node's service time is that request's own. */
+  public ClusterView current(
+      long nowNanos, Peers peerStats, LongFunction<Load> here, @Nullable Request request) {
     Index index = latest;
     if (nowNanos - index.checkedNanos > MAX_AGE_NANOS) {
       index = renewed(index, nowNanos);
       latest = index;
     }
-    return new Snapshot(index, nowNanos, peerStats, here);
+    return new Snapshot(index, nowNanos, peerStats, here, request);
   }
 
   private Index renewed(Index index, long nowNanos) {
@@ -193,6 +200,7 @@ public final class ClusterViewBuilder {
     private final long nowNanos;
     private final Peers peerStats;
     private final LongFunction<Load> here;
+    private final @Nullable Request routed;
 
     /** The last node read, since a decision reads its winner several times. Races are harmless. */
     private @Nullable NodeView last;
@@ -200,7 +208,13 @@ public final class ClusterViewBuilder {
     /** The relays that were read, so that a decision and the check of it see the same. */
     private volatile @Nullable Map<NodeId, List<NodeId>> relays;
 
-    Snapshot(Index index, long nowNanos, Peers peerStats, LongFunction<Load> here) {
+    Snapshot(
+        Index index,
+        long nowNanos,
+        Peers peerStats,
+        LongFunction<Load> here,
+        @Nullable Request routed) {
+      this.routed = routed;
       this.index = index;
       this.nowNanos = nowNanos;
       this.peerStats = peerStats;
@@ -227,6 +241,9 @@ public final class ClusterViewBuilder {
       NodeView node = last;
       if (node == null || !node.id().equals(id)) {
         node = read(id);
+        if (node != null && routed != null && routed.work() > 0) {
+          node = node.forWork(cost(id, routed.model()), routed.work());
+        }
         last = node;
       }
       return Optional.ofNullable(node);
@@ -265,6 +282,13 @@ public final class ClusterViewBuilder {
     @Override
     public long modelNanos(NodeId id, String model) {
       return id.equals(self()) ? peerStats.ownModelNanos(model) : peerStats.modelNanos(id, model);
+    }
+
+    @Override
+    public @Nullable Cost cost(NodeId id, String model) {
+      return id.equals(self())
+          ? peerStats.ownCost(nowNanos, model)
+          : peerStats.cost(nowNanos, id, model);
     }
 
     @Override
