@@ -106,6 +106,11 @@ public interface Executor extends AutoCloseable {
     return 1;
   }
 
+  /** Returns whether a loaded model has shown that no row's answer depends on another row. */
+  default boolean hasIndependentRows(Digest model) {
+    return false;
+  }
+
   /**
    * Runs requests of one {@link Batch#kind} in one call of their model. Each is answered, fails and
    * is cancelled on its own, as by {@link #infer}.

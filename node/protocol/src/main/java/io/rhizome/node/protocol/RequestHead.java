@@ -22,6 +22,8 @@ public record RequestHead(String modelName, String modelVersion, String id) {
   /** No model has a longer name; see {@code Manifest}. */
   public static final int MAX_NAME_CHARACTERS = 64;
 
+  private static final ByteString BYTES = ByteString.copyFromUtf8("BYTES");
+
   /** Reads the head of an encoded request; {@link MalformedException} if it is not protobuf. */
   public static RequestHead scan(byte[] message) throws MalformedException {
     CodedInputStream in = CodedInputStream.newInstance(message);
@@ -76,13 +78,22 @@ public record RequestHead(String modelName, String modelVersion, String id) {
 
   /** Returns whether a well-formed request has an input of that name. Skips all tensor data. */
   public static boolean hasInput(byte[] message, ByteString name) {
+    return hasInputWith(message, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER, name);
+  }
+
+  /** Returns whether a well-formed request has texts or files. Skips all tensor data. */
+  public static boolean hasBytesInput(byte[] message) {
+    return hasInputWith(message, ModelInferRequest.InferInputTensor.DATATYPE_FIELD_NUMBER, BYTES);
+  }
+
+  private static boolean hasInputWith(byte[] message, int field, ByteString value) {
     CodedInputStream in = CodedInputStream.newInstance(message);
     try {
       while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
         int outerLimit = NestedFields.enter(in);
         boolean named = false;
-        while (skipTo(in, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER)) {
-          named = readsAs(in, name);
+        while (skipTo(in, field)) {
+          named = readsAs(in, value);
         }
         if (named) {
           return true;

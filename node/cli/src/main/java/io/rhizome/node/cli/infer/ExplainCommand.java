@@ -79,6 +79,12 @@ public final class ExplainCommand implements Callable<Integer> {
   long bytes;
 
   @Option(
+      names = "--rows",
+      paramLabel = "N",
+      description = "The number of its passages, images or seconds of sound (default: 1).")
+  int rows = 1;
+
+  @Option(
       names = "--body",
       paramLabel = "FILE",
       description =
@@ -90,6 +96,9 @@ public final class ExplainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (rows < 1) {
+      throw new ParameterException(spec.commandLine(), "--rows must be at least 1, not " + rows);
+    }
     ExplainResponse response;
     try (NodeClient client = node.connect()) {
       if (from.isEmpty()) {
@@ -124,6 +133,7 @@ public final class ExplainCommand implements Callable<Integer> {
                 .setTenant(tenant)
                 .setPriority(priority)
                 .setBytes(bytes)
+                .setRows(rows)
                 .setBody(readBody())
                 .build());
   }
@@ -181,6 +191,10 @@ public final class ExplainCommand implements Callable<Integer> {
       out.println("cached share of the prompt: " + cachedShares(response));
     }
     out.println(outcome(response));
+    if (response.getSharedByCount() > 1) {
+      out.println(
+          "texts or images would be shared by " + String.join(", ", response.getSharedByList()));
+    }
     if (!response.getContinuation().isEmpty()) {
       out.println(response.getContinuation());
     }

@@ -409,6 +409,12 @@ public final class LocalExecutor implements Executor {
   }
 
   @Override
+  public boolean hasIndependentRows(Digest model) {
+    ResidentModel resident = resident(model);
+    return resident != null && resident.batching().independentRows();
+  }
+
+  @Override
   public List<Cancellable> inferTogether(List<Call> calls) {
     List<Cancellable> handles = new ArrayList<>();
     List<Task> tasks = new ArrayList<>();

@@ -11,6 +11,7 @@ import io.rhizome.node.request.ingress.RequestHints;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Estimate;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.NodeView;
@@ -73,9 +74,11 @@ public final class RouteExplainer {
     Target target = names.current(asked.getModel(), asked.getVersion());
     String origin = asked.getOrigin().isEmpty() ? region : asked.getOrigin();
     long usualBytes = asked.getBody().isEmpty() ? DEFAULT_BYTES : asked.getBody().size();
+    long bytes = asked.getBytes() == 0 ? usualBytes : asked.getBytes();
     Request request =
         target
-            .entering(asked.getBytes() == 0 ? usualBytes : asked.getBytes())
+            .entering(bytes)
+            .withSize(bytes, Cost.ROW_WORK * Math.max(1, Integer.toUnsignedLong(asked.getRows())))
             .withPriority(hints.priority())
             .withClient(new Request.Client(asked.getTenant(), origin, ""));
     if (asked.getBody().isEmpty()) {
@@ -117,6 +120,9 @@ public final class RouteExplainer {
       NodeId chosen = action instanceof Action.Forward forward ? forward.holder() : self;
       response.setContinuation(
           "a stream that breaks off " + continuation(request, chosen, objection));
+    }
+    if (request.work() > Cost.ROW_WORK) {
+      serving.sharers(request).forEach(id -> response.addSharedBy(serving.view().nameOf(id)));
     }
     explanation.holders().forEach(holder -> response.addHolders(describe(holder)));
     explanation

@@ -50,9 +50,9 @@ final class DemandMeter {
     onActivity = listener;
   }
 
-  private void onStarted(Request request) {
+  private void onStarted(Request request, double requests) {
     if (request.isEntering()) {
-      count(request);
+      count(request, requests);
     }
     onActivity.run();
   }
@@ -70,7 +70,7 @@ final class DemandMeter {
   }
 
   /** Counts a request, unless its client made up the model or the version. */
-  private void count(Request request) {
+  private void count(Request request, double requests) {
     if (request.priority() == Priority.BATCH
         && jobs.stream().anyMatch(job -> job.model().equals(request.model()))) {
       // A copy at another site would be of no use to these items.
@@ -80,7 +80,7 @@ final class DemandMeter {
     if (entered.containsKey(key)
         || (entered.size() < MovingRates.MAX_KEYS
             && !serving.holders(key.model()).all(key.version()).isEmpty())) {
-      entered.merge(key, 1.0, Double::sum);
+      entered.merge(key, requests, Double::sum);
     }
   }
 

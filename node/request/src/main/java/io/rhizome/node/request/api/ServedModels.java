@@ -217,7 +217,8 @@ public final class ServedModels {
         : manifestOf(wanted).thenApply(Manifest::parameters);
   }
 
-  private CompletableFuture<Manifest> manifestOf(Target wanted) {
+  /** Returns a resolved target's manifest; fails with a {@link ModelException}. */
+  public CompletableFuture<Manifest> manifestOf(Target wanted) {
     long version =
         wanted.version() == 0 ? names.described(wanted.model(), 0).version() : wanted.version();
     return manifests.find(wanted.model(), version);

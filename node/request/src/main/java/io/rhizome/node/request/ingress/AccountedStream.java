@@ -72,7 +72,8 @@ final class AccountedStream implements StreamReply {
 
   @Override
   public void onHead(int status, Map<String, String> headers) {
-    servedBy = headers.getOrDefault(SERVED_BY, "");
+    // A shared answer names several nodes, whose combinations would be too many labels.
+    servedBy = headers.getOrDefault(SERVED_BY, "").split(",", 2)[0];
     if (status >= FIRST_ERROR_STATUS) {
       meter = null;
       if (status == ErrorCode.INVALID.http() || status == ErrorCode.MODEL_FAILED.http()) {

@@ -67,7 +67,8 @@ record Route(
             spec.has("retries")
                 ? 1 + spec.path("retries").path("attempts").asInt()
                 : Integer.MAX_VALUE,
-            spec.path("continueStreams").asBoolean(true)));
+            spec.path("continueStreams").asBoolean(true),
+            spec.path("shareRequests").asBoolean(true)));
   }
 
   /** Creates a substitute for an unparsable route, which rejects all matching requests. */

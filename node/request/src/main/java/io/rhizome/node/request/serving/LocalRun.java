@@ -17,6 +17,7 @@ import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.share.InferRows;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -242,6 +243,10 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     ModelInferResponse answer =
         InferenceCodec.encode(
             model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path);
+    if (decoded.id().equals(InferRows.PART_ID)
+        && node.executor().hasIndependentRows(inference.model())) {
+      answer = InferRows.confirm(answer);
+    }
     if (ofBatchClass) {
       // A job's bill rests on this time, which the requests of one model call share.
       answer = InferenceCodec.withRunTime(answer, timing.workerNanos() / ticket.call().size());

@@ -5,10 +5,12 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.share.RowsAnswer;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.DispatchError;
@@ -70,6 +72,14 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   void fail(ServingError error) {
     versions.onFailed();
     reply.fail(error);
+  }
+
+  @Override
+  void sendJoined(RowsAnswer answer) {
+    succeed(false);
+    versions.onAnswered();
+    reply.answer(
+        RawMessages.stream(answer.body()), answer.timing().withRestAsQueue(elapsedNanos()));
   }
 
   private void onAnswer(

@@ -2,6 +2,7 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.mesh.AttemptPath;
@@ -11,6 +12,7 @@ import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.share.RowsAnswer;
 import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.node.request.serving.view.RouterPayloads;
 import io.rhizome.scheduler.ClusterView;
@@ -27,6 +29,7 @@ import io.rhizome.scheduler.Step;
 import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +69,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private long retryNanos = Long.MAX_VALUE;
   private boolean ended;
 
+  /** Stops the parts of a shared request, and frees the memory of their answers. */
+  private Runnable endParts = () -> {};
+
   /** The reasons of all failed attempts. */
   private Set<Reason> reasons = Set.of();
 
@@ -102,13 +108,57 @@ abstract class RequestExecution implements DispatchDriver.Port {
   abstract void fail(ServingError error);
 
   void start() {
-    node.counters().addStarted(request);
+    node.outcomes().addDemand(request, 1);
     context.execute(
         () -> {
           if (!ended) {
             driver.start();
           }
         });
+  }
+
+  /**
+   * Replaces {@link #start} for a shared request. If its parts give up, it runs whole after all.
+   */
+  final void awaitParts(
+      CompletableFuture<RowsAnswer> joined, InFlightBytes.Hold hold, long deadlineNanos) {
+    Runnable timer =
+        deadlineNanos == Long.MAX_VALUE
+            ? () -> {}
+            : schedule(() -> joined.cancel(false), deadlineNanos);
+    endParts =
+        () -> {
+          timer.run();
+          joined.cancel(false);
+          hold.close();
+        };
+    var unused =
+        joined.whenComplete(
+            (answer, failure) -> context.execute(() -> onPartsEnded(answer, failure)));
+  }
+
+  private void onPartsEnded(@Nullable RowsAnswer answer, @Nullable Throwable failure) {
+    if (ended) {
+      return;
+    }
+    if (answer == null) {
+      log.debug(
+          "a request for model '{}' runs whole: {}", request.model(), String.valueOf(failure));
+      endParts.run();
+      start();
+    } else {
+      sendJoined(answer);
+    }
+  }
+
+  /**
+   * Sends the joined answer of the parts to the client, and calls {@link #succeed} before its end.
+   */
+  abstract void sendJoined(RowsAnswer answer);
+
+  /** Returns the trace context for the request's parts; null if tracing is off. */
+  final @Nullable TraceContext trace() {
+    return span == null ? null : span.context();
   }
 
   /** Cancels the request on behalf of the client. */
@@ -346,15 +396,20 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (!driver.onAnswer(attempt, toDriverReport(report, 0))) {
       return false;
     }
+    succeed(attempt.peer() == null);
+    return true;
+  }
+
+  /** Ends the request as answered, by this node alone or not. */
+  final void succeed(boolean here) {
     finish();
-    node.counters().addAnswered(attempt.peer() == null);
+    node.outcomes().addAnswered(here);
     if (request.isEntering()) {
-      node.counters().minute().addSuccess(request.model(), elapsedNanos());
+      node.outcomes().minute().addSuccess(request.model(), elapsedNanos());
     }
     if (span != null) {
       span.end();
     }
-    return true;
   }
 
   final void end(ServingError error) {
@@ -363,7 +418,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     driver.end();
     finish();
-    node.counters().addFailed(request, error.code());
+    node.outcomes().addFailed(request, error.code());
     withTraceId(
         () ->
             log.debug(
@@ -379,8 +434,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   private void finish() {
     ended = true;
+    endParts.run();
     release.run();
-    node.counters().addEnded(request.isEntering(), elapsedNanos());
+    node.outcomes().addEnded(request.isEntering(), elapsedNanos());
   }
 
   /** Adds the trace id to a log statement, if the request is traced. */

@@ -42,6 +42,7 @@ import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.prompts.CacheReport;
@@ -51,12 +52,16 @@ import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptHistory;
 import io.rhizome.scheduler.prompts.PromptLookup;
 import io.rhizome.scheduler.resilience.Resilience;
+import io.rhizome.scheduler.share.SharePlan;
+import io.rhizome.store.Manifest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -108,6 +113,7 @@ public final class Serving {
   private final ServingContext context;
   private final ServingContext unobserved;
   private volatile boolean paused;
+  private volatile @Nullable Sharing sharing;
 
   /**
    * The components that serving depends on.
@@ -213,7 +219,8 @@ public final class Serving {
             overload,
             clock,
             tracing,
-            true);
+            true,
+            counters);
     this.unobserved = context.unobserved();
   }
 
@@ -257,7 +264,7 @@ public final class Serving {
     return serve(inbound, reply, unobserved);
   }
 
-  private Cancellable serve(InboundRequest inbound, Reply reply, ServingContext node) {
+  Cancellable serve(InboundRequest inbound, Reply reply, ServingContext node) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     ServingError refusal =
         admit(
@@ -266,7 +273,7 @@ public final class Serving {
             hold,
             InferenceCodec.memoryBytes(inbound.message()));
     if (refusal != null) {
-      node.counters().addFailed(inbound.request(), refusal.code());
+      node.outcomes().addFailed(inbound.request(), refusal.code());
       reply.fail(overload.withJitter(inbound.request(), refusal));
       return () -> {};
     }
@@ -285,7 +292,10 @@ public final class Serving {
     activeRequests.incrementAndGet();
     MessageExecution execution =
         new MessageExecution(node, limited, () -> release(hold), dispatch, this::dispatch, reply);
-    execution.start();
+    Sharing shares = sharingOf(node);
+    if (shares == null || !shares.start(limited, limits, execution)) {
+      execution.start();
+    }
     return execution;
   }
 
@@ -305,6 +315,14 @@ public final class Serving {
    */
   public StreamHandle stream(
       InboundStream inbound, @Nullable Continuation continuation, StreamReply reply) {
+    return stream(inbound, continuation, reply, context);
+  }
+
+  StreamHandle stream(
+      InboundStream inbound,
+      @Nullable Continuation continuation,
+      StreamReply reply,
+      ServingContext node) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     int bytes = inbound.message().body().length + STREAM_BYTES;
     Request request = inbound.request();
@@ -315,7 +333,7 @@ public final class Serving {
       refusal = new ServingError(ErrorCode.OVERLOADED, full);
     }
     if (refusal != null) {
-      counters.addFailed(inbound.request(), refusal.code());
+      node.outcomes().addFailed(inbound.request(), refusal.code());
       reply.fail(overload.withJitter(inbound.request(), refusal));
       return StreamHandle.NONE;
     }
@@ -341,7 +359,7 @@ public final class Serving {
             membership);
     StreamExecution execution =
         new StreamExecution(
-            context,
+            node,
             limited,
             () -> release(hold),
             () -> waitingStreams.leave(request, bytes),
@@ -351,8 +369,46 @@ public final class Serving {
                 ? null
                 : new StreamRecovery(continuation, limits, requester, membership, counters),
             reply);
-    execution.start();
+    Sharing shares = sharingOf(node);
+    if (shares == null || !shares.start(limited, limits, execution)) {
+      execution.start();
+    }
     return execution;
+  }
+
+  /**
+   * Shares large requests among holders from now on.
+   *
+   * @param manifests finds the manifest of a model's version, here or at a holder
+   * @param parsers see {@link io.rhizome.node.base.runtime.ParserThreads#execute}
+   */
+  public void shareWith(
+      BiFunction<String, Long, CompletableFuture<Manifest>> manifests,
+      BiConsumer<Boolean, Runnable> parsers) {
+    sharing = new Sharing(this, manifests, parsers);
+  }
+
+  /** Parts are not shared again, and neither are requests that no client waits for. */
+  private @Nullable Sharing sharingOf(ServingContext node) {
+    return node.outcomes().equals(counters) ? sharing : null;
+  }
+
+  /**
+   * Returns the holders that would share a request with independent rows now; none if it runs
+   * whole.
+   */
+  public List<NodeId> sharers(Request request) {
+    return Optional.ofNullable(sharing)
+        .flatMap(shares -> shares.findHolders(request, limits(request)))
+        .stream()
+        .flatMap(holders -> holders.offers(view(request)).stream())
+        .map(SharePlan.Offer::holder)
+        .toList();
+  }
+
+  /** Returns the router's choice, without sending the request. */
+  RouteDecision.Action route(Request request, ClusterView now) {
+    return router(request).route(request, now, random.get()).action();
   }
 
   private void release(InFlightBytes.Hold hold) {

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param clock monotonic time in nanoseconds
  * @param tracing null if tracing is off
  * @param observed false if no client waits for the requests, so that no node counts them
+ * @param outcomes counts the starts and ends of requests, whereas {@code counters} has their
+ *     attempts
  */
 record ServingContext(
     NodeId self,
@@ -37,9 +39,22 @@ record ServingContext(
     Overload overload,
     LongSupplier clock,
     @Nullable Tracing tracing,
-    boolean observed) {
+    boolean observed,
+    RequestCounters outcomes) {
   /** Returns a copy whose requests appear in no statistics and begin no traces. */
   ServingContext unobserved() {
+    return countingIn(new RequestCounters(() -> 0, () -> 0), null, false);
+  }
+
+  /**
+   * Returns a copy for parts. Their runs and hops count, but only the whole request has an outcome.
+   */
+  ServingContext forParts() {
+    return countingIn(counters, tracing, true);
+  }
+
+  private ServingContext countingIn(
+      RequestCounters attempts, @Nullable Tracing traces, boolean isObserved) {
     return new ServingContext(
         self,
         view,
@@ -53,10 +68,11 @@ record ServingContext(
         engines,
         forwarder,
         streamIdleNanos,
-        new RequestCounters(() -> 0, () -> 0),
+        attempts,
         overload,
         clock,
-        null,
-        false);
+        traces,
+        isObserved,
+        new RequestCounters(() -> 0, () -> 0));
   }
 }

@@ -16,6 +16,7 @@ import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.node.request.serving.share.RowsAnswer;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
@@ -27,6 +28,7 @@ import io.rhizome.scheduler.Step;
 import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptLookup;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +46,11 @@ import org.jspecify.annotations.Nullable;
 final class StreamExecution extends RequestExecution implements StreamHandle {
   /** A stream without a chunk for this long may be about to break. */
   private static final long STALL_NANOS = 500_000_000L;
+
+  private static final int JOINED_CHUNK_BYTES = 64 << 10;
+
+  /** The rest of a shared request's answer, which the client has not taken yet. */
+  private @Nullable ByteBuffer joined;
 
   private InboundStream inbound;
   private final Function<Request, Dispatch> dispatches;
@@ -142,7 +149,32 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
           }
           wanted += chunks;
           call.request(chunks);
+          sendJoinedChunks();
         });
+  }
+
+  @Override
+  void sendJoined(RowsAnswer answer) {
+    stopWaiting();
+    lastProgressNanos = node.clock().getAsLong();
+    watchIdle();
+    joined = ByteBuffer.wrap(answer.body());
+    reply.onHead(200, answer.timing().withRestAsQueue(elapsedNanos()).addTo(answer.headers()));
+    sendJoinedChunks();
+  }
+
+  private void sendJoinedChunks() {
+    for (ByteBuffer rest = joined; rest != null && wanted > 0; rest = joined) {
+      byte[] chunk = new byte[Math.min(JOINED_CHUNK_BYTES, rest.remaining())];
+      rest.get(chunk);
+      wanted--;
+      reply.onChunk(chunk);
+      if (!rest.hasRemaining()) {
+        succeed(false);
+        closeStream();
+        reply.onCompleted();
+      }
+    }
   }
 
   @Override
@@ -225,6 +257,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   }
 
   private void closeStream() {
+    joined = null;
     if (recovery != null) {
       recovery.answer().close();
     }

@@ -2,6 +2,7 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.node.request.serving.view.Routing;
 import io.rhizome.scheduler.Place;
@@ -9,10 +10,14 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.routers.HotCold;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** A routing that tests configure without a policy store. */
 public final class PlainRouting implements Routing {
+  RouteLimits limits = RouteLimits.NONE;
+  final Map<NodeId, Place> places = new HashMap<>();
   private Router router = new HotCold();
   private RouteRules rules = RouteRules.NONE;
   private String openSite = "(none)";
@@ -60,12 +65,13 @@ public final class PlainRouting implements Routing {
 
   @Override
   public RouteLimits limits(Request request) {
-    return RouteLimits.NONE;
+    return limits;
   }
 
   @Override
   public Place place(Member member, Member from) {
     String site = member.state().labels().getOrDefault("site", "");
-    return new Place("", site, "", "", site.equals(openSite) ? 0 : 4);
+    return places.getOrDefault(
+        member.id(), new Place("", site, "", "", site.equals(openSite) ? 0 : 4));
   }
 }

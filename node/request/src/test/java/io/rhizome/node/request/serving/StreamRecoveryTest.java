@@ -114,9 +114,9 @@ class StreamRecoveryTest {
 
   @Test
   void routesLimitTheContinuations() {
-    assertThat(new RouteLimits(true, 1, 2, true).maxContinuations()).isEqualTo(1);
-    assertThat(new RouteLimits(false, 1, 8, true).maxContinuations()).isZero();
-    assertThat(RouteLimits.NONE.and(new RouteLimits(true, 1, 8, false)).maxContinuations())
+    assertThat(new RouteLimits(true, 1, 2, true, true).maxContinuations()).isEqualTo(1);
+    assertThat(new RouteLimits(false, 1, 8, true, true).maxContinuations()).isZero();
+    assertThat(RouteLimits.NONE.and(new RouteLimits(true, 1, 8, false, true)).maxContinuations())
         .isZero();
   }
 }

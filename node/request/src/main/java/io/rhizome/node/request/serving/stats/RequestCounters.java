@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ObjDoubleConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The request statistics of this node since it started. Thread-safe. */
@@ -46,7 +46,7 @@ public final class RequestCounters {
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
 
-  private volatile @Nullable Consumer<Request> startObserver;
+  private volatile @Nullable ObjDoubleConsumer<Request> startObserver;
 
   /** Identifies a model version by name and version counter. */
   public record ModelKey(String model, long version) implements Comparable<ModelKey> {
@@ -100,14 +100,15 @@ public final class RequestCounters {
   }
 
   /** Sets the observer of requests from clients and peers; null for none. It must not block. */
-  public void observeStarts(@Nullable Consumer<Request> observer) {
+  public void observeStarts(@Nullable ObjDoubleConsumer<Request> observer) {
     startObserver = observer;
   }
 
-  public void addStarted(Request request) {
-    Consumer<Request> observer = startObserver;
+  /** Counts a request that starts. A part counts as several if more of them wait. */
+  public void addDemand(Request request, double requests) {
+    ObjDoubleConsumer<Request> observer = startObserver;
     if (observer != null) {
-      observer.accept(request);
+      observer.accept(request, requests);
     }
   }
 

@@ -38,6 +38,15 @@ public final class RequestCosts {
     return Cost.ROW_WORK * (isLongSound ? message.length / BYTES_PER_SECOND : rows);
   }
 
+  /** Returns the work of one row of an input, at least 1. */
+  public static long workOfRow(String input, int bytes) {
+    return switch (input) {
+      case "text", "text_pair" -> workOfTexts(1, bytes);
+      case "audio" -> Cost.ROW_WORK * Math.max(1L, bytes / BYTES_PER_SECOND);
+      default -> Cost.ROW_WORK;
+    };
+  }
+
   /** Returns the work of texts that have this many bytes together, at least 1. */
   public static long workOfTexts(long count, long bytes) {
     return Math.max(1, Math.min(bytes / BYTES_PER_TOKEN, count * MAX_TOKENS_PER_TEXT));

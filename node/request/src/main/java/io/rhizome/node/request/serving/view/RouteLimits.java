@@ -11,12 +11,17 @@ import io.rhizome.node.request.serving.reply.Continuation;
  * @param maxAttempts caps the entry node's attempts, at least 1; {@link Integer#MAX_VALUE} for no
  *     cap
  * @param continueStreams false if a stream that breaks off must end with an error
+ * @param shareRequests false if a large request must run at one holder
  */
 public record RouteLimits(
-    boolean repeatable, long timeoutNanos, int maxAttempts, boolean continueStreams) {
+    boolean repeatable,
+    long timeoutNanos,
+    int maxAttempts,
+    boolean continueStreams,
+    boolean shareRequests) {
   /** No limits beyond the node's own. */
   public static final RouteLimits NONE =
-      new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE, true);
+      new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE, true, true);
 
   /** Combines two sets of limits, keeping the stricter of each. */
   public RouteLimits and(RouteLimits other) {
@@ -24,7 +29,13 @@ public record RouteLimits(
         repeatable && other.repeatable,
         Math.min(timeoutNanos, other.timeoutNanos),
         Math.min(maxAttempts, other.maxAttempts),
-        continueStreams && other.continueStreams);
+        continueStreams && other.continueStreams,
+        shareRequests && other.shareRequests);
+  }
+
+  /** Returns whether a request may be shared. Its rows may then run twice. */
+  public boolean mayShare() {
+    return shareRequests && repeatable && maxAttempts > 1;
   }
 
   /** Returns how often a stream may move to another engine. */
