@@ -2,10 +2,7 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.options.PluginOption;
-import io.rhizome.node.core.resources.ResourceDocument;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,12 +22,7 @@ public final class ApplyCommand implements Callable<Integer> {
   @Mixin PolicyOption policy = new PolicyOption();
   @Mixin BacklogOption backlogs = new BacklogOption();
 
-  @Option(
-      names = {"-f", "--file"},
-      required = true,
-      paramLabel = "FILE|DIR",
-      description = "YAML documents, or a directory of .yaml and .yml files.")
-  Path file = Path.of("");
+  @Mixin FilesOption source = new FilesOption();
 
   @Option(names = "--dry-run", description = "Show the changes without applying them.")
   boolean dryRun;
@@ -38,10 +30,10 @@ public final class ApplyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     plugins.load();
-    List<ResourceDocument> documents = ResourceFiles.read(file);
+    ResourceFiles files = source.read(spec.commandLine().getErr());
     try (PolicyView view = policy.openExcerpt()) {
       new DocumentCommit(spec.commandLine(), policy.json, dryRun, backlogs.force)
-          .run(documents, view);
+          .run(files.documents(), source.plan(files, view.snapshot()), view);
       return 0;
     }
   }

@@ -6,19 +6,18 @@ import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.core.resources.PlannedChange;
-import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
@@ -33,44 +32,60 @@ public final class DiffCommand implements Callable<Integer> {
   @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Option(
-      names = {"-f", "--file"},
-      required = true,
-      paramLabel = "FILE|DIR",
-      description = "YAML documents, or a directory of .yaml and .yml files.")
-  Path file = Path.of("");
+  @Mixin FilesOption source = new FilesOption();
 
   @Override
   public Integer call() throws IOException {
     plugins.load();
-    List<ResourceDocument> documents = ResourceFiles.read(file);
+    ResourceFiles files = source.read(spec.commandLine().getErr());
     try (PolicyView view = policy.openExcerpt()) {
       List<PlannedChange> differing =
-          documents.stream()
+          files.documents().stream()
               .map(document -> PlannedChange.of(document, view.snapshot()))
               .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
               .toList();
-      print(differing);
-      List<Change> changes = differing.stream().map(PlannedChange::change).toList();
+      ApplySet set = source.plan(files, view.snapshot());
+      List<Difference> differences = new ArrayList<>();
+      List<Change> changes = new ArrayList<>(set.deletions());
+      for (PlannedChange change : differing) {
+        ResourceKey key = change.document().key();
+        changes.add(change.change());
+        differences.add(
+            new Difference(
+                key,
+                change.effect().text(),
+                LineDiff.of(
+                    change.old().map(old -> lines(key, old.body())).orElse(List.of()),
+                    lines(key, change.document().body()))));
+      }
+      set.pruned()
+          .forEach(
+              old ->
+                  differences.add(
+                      new Difference(
+                          old.key(),
+                          "pruned",
+                          LineDiff.of(lines(old.key(), old.body()), List.of()))));
+      print(differences);
+      BacklogOption.warn(set.warnings(), spec.commandLine().getErr());
       BacklogOption.warn(BacklogOption.preview(view, changes), spec.commandLine().getErr());
-      return differing.isEmpty() ? 0 : ExitStatus.FAILED;
+      return differences.isEmpty() ? 0 : ExitStatus.FAILED;
     }
   }
 
-  private void print(List<PlannedChange> differing) {
+  private record Difference(ResourceKey key, String effect, List<String> lines) {}
+
+  private void print(List<Difference> differences) {
     PrintWriter out = spec.commandLine().getOut();
     ArrayNode json = Json.MAPPER.createArrayNode();
-    for (PlannedChange change : differing) {
-      List<String> lines = LineDiff.of(oldLines(change), newLines(change));
+    for (Difference each : differences) {
       if (policy.json) {
-        var entry = json.addObject();
-        entry
-            .put("resource", change.document().key().toString())
-            .put("effect", change.effect().text());
-        lines.forEach(entry.putArray("lines")::add);
+        var entry =
+            json.addObject().put("resource", each.key().toString()).put("effect", each.effect());
+        each.lines().forEach(entry.putArray("lines")::add);
       } else {
-        out.println("# " + change.document().key() + " would be " + change.effect().text());
-        lines.forEach(out::println);
+        out.println("# " + each.key() + " would be " + each.effect());
+        each.lines().forEach(out::println);
       }
     }
     if (policy.json) {
@@ -78,18 +93,7 @@ public final class DiffCommand implements Callable<Integer> {
     }
   }
 
-  private static List<String> oldLines(PlannedChange change) {
-    return change
-        .old()
-        .map(old -> ResourceYaml.print(old.key(), OptionalLong.empty(), old.body()))
-        .map(text -> text.lines().toList())
-        .orElse(List.of());
-  }
-
-  private static List<String> newLines(PlannedChange change) {
-    return ResourceYaml.print(
-            change.document().key(), OptionalLong.empty(), change.document().body())
-        .lines()
-        .toList();
+  private static List<String> lines(ResourceKey key, String body) {
+    return ResourceYaml.print(key, OptionalLong.empty(), body).lines().toList();
   }
 }

@@ -2,14 +2,22 @@
 package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.core.fleet.ApplyWarnings;
 import io.rhizome.node.core.resources.PlannedChange;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 
 /**
@@ -21,44 +29,67 @@ import picocli.CommandLine;
 public record DocumentCommit(CommandLine command, boolean json, boolean dryRun, boolean force) {
   /** Commits those documents that differ from the view's policy. */
   public void run(List<ResourceDocument> documents, PolicyView view) {
+    run(documents, ApplySet.NONE, view);
+  }
+
+  /** Also prunes in the same commit, and records the set. */
+  void run(List<ResourceDocument> documents, ApplySet set, PolicyView view) {
     List<PlannedChange> planned =
         documents.stream().map(document -> PlannedChange.of(document, view.snapshot())).toList();
     List<Change> changes =
         planned.stream()
             .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
             .map(PlannedChange::change)
-            .toList();
+            .collect(Collectors.toCollection(ArrayList::new));
+    changes.addAll(set.deletions());
     List<String> warnings =
         new ArrayList<>(ApplyWarnings.of(documents, view.snapshot(), view.fleet()));
     warnings.addAll(BacklogOption.check(view, changes, force || dryRun));
+    warnings.addAll(set.warnings());
     long version = view.snapshot().version();
     if (!dryRun && !changes.isEmpty()) {
       version = view.propose(changes, force);
     }
-    print(planned, version, warnings);
+    if (!dryRun && !set.records().isEmpty()) {
+      version = record(set, view, warnings).orElse(version);
+    }
+    Map<ResourceKey, String> effects = new LinkedHashMap<>();
+    planned.forEach(change -> effects.put(change.document().key(), change.effect().text()));
+    set.pruned().forEach(resource -> effects.put(resource.key(), "pruned"));
+    print(effects, version, warnings);
     BacklogOption.warn(warnings, command.getErr());
   }
 
-  private void print(List<PlannedChange> planned, long version, List<String> warnings) {
+  /**
+   * Commits the records apart, so that they take none of the documents' limits, and so that voters
+   * of release 0.5 refuse only them. The next run makes up for a failure.
+   */
+  private static OptionalLong record(ApplySet set, PolicyView view, List<String> warnings) {
+    try {
+      return OptionalLong.of(view.propose(set.records(), true));
+    } catch (StatusRuntimeException | ConfigException | IllegalArgumentException e) {
+      warnings.add(
+          "the documents are in force, but not recorded for --prune, which needs voters of release 0.6: "
+              + ErrorText.of(e));
+      return OptionalLong.empty();
+    }
+  }
+
+  private void print(Map<ResourceKey, String> effects, long version, List<String> warnings) {
     PrintWriter out = command.getOut();
     if (json) {
       ObjectNode root = Json.MAPPER.createObjectNode();
       root.put("version", version).put("dry_run", dryRun);
       var resources = root.putArray("resources");
-      for (PlannedChange change : planned) {
-        resources
-            .addObject()
-            .put("resource", change.document().key().toString())
-            .put("effect", change.effect().text());
-      }
+      effects.forEach(
+          (key, effect) ->
+              resources.addObject().put("resource", key.toString()).put("effect", effect));
       warnings.forEach(warning -> root.withArrayProperty("warnings").add(warning));
       out.println(Json.document(root));
       return;
     }
-    for (PlannedChange change : planned) {
-      out.println(
-          change.document().key() + " " + change.effect().text() + (dryRun ? " (dry run)" : ""));
-    }
+    effects.forEach(
+        (key, effect) -> out.println(key + " " + effect + (dryRun ? " (dry run)" : "")));
     out.println("policy version " + version);
   }
 }

@@ -206,7 +206,7 @@ public final class PolicyNames {
     List<String> declared = Stream.of(Kind.values()).map(Kind::text).toList();
     List<String> internal =
         Stream.concat(
-                Stream.of(ApiKey.KIND, NodeCertificate.KIND, CertifiedHosts.KIND),
+                Stream.of(ApiKey.KIND, ApplySet.KIND, NodeCertificate.KIND, CertifiedHosts.KIND),
                 Stream.of(EnrollmentKind.values()).map(EnrollmentKind::text))
             .toList();
     List<String> all = Stream.concat(declared.stream(), internal.stream()).toList();

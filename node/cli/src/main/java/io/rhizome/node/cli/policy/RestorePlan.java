@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  *
  * <p>User-declared resources are restored exactly. Internal resources, such as enrollments, are
  * never changed or deleted. They are recreated only if they come from the same mesh, and were lost
- * rather than deleted. The mesh key and the founding record are never restored.
+ * rather than deleted. The mesh key and the founding record are never restored. The upgrade stays
+ * as it is, because an old one could replace the program of every node.
  *
  * @param steps the change for each resource
  * @param same the number of unchanged resources
@@ -63,6 +64,9 @@ record RestorePlan(
     SortedMap<ResourceKey, Step> steps = new TreeMap<>();
     int same = 0;
     for (Resource old : backup.resources().values()) {
+      if (isUpgrade(old.key())) {
+        continue;
+      }
       Resource present = now.resources().get(old.key());
       if (!declared(old.key()) && (present != null || !sameMesh || barred(old, now))) {
         continue;
@@ -84,7 +88,9 @@ record RestorePlan(
       }
     }
     for (Resource present : now.resources().values()) {
-      if (declared(present.key()) && !backup.resources().containsKey(present.key())) {
+      if (declared(present.key())
+          && !isUpgrade(present.key())
+          && !backup.resources().containsKey(present.key())) {
         steps.put(
             present.key(), new Step("deleted", Change.delete(present.key(), present.version())));
       }
@@ -144,7 +150,11 @@ record RestorePlan(
   }
 
   private static boolean declared(ResourceKey key) {
-    return Kind.of(key.kind()).isPresent();
+    return Kind.of(key.kind()).isPresent() || key.kind().equals(ApplySet.KIND);
+  }
+
+  private static boolean isUpgrade(ResourceKey key) {
+    return key.kind().equals(Kind.UPGRADE.text()) || key.kind().equals(Kind.UPGRADE_STEP.text());
   }
 
   /** Returns the number of existing resources that would be changed or deleted. */

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
@@ -100,6 +101,79 @@ class PolicyCommandsTest {
     assertThat(twice.err())
         .contains("b.yml:2: Tenant/acme is already declared")
         .contains("a.yaml:1");
+  }
+
+  private Path tenant(String directory, String name) throws IOException {
+    return Files.writeString(
+        Files.createDirectories(dir.resolve(directory)).resolve(name + ".yaml"),
+        TENANT.replace("acme", name));
+  }
+
+  private CliRun prune(String command, String directory) {
+    return proven(command, "-f", dir.resolve(directory).toString(), "-R", "--prune");
+  }
+
+  @Test
+  void namesWhatItSkipsAndPrunesNothingThatMayBeThere() throws Exception {
+    String git = tenant("git", "a").resolveSibling("").toString();
+    tenant("git/deep/er", "b");
+    write("git/c.json", "{}");
+
+    assertThat(proven("apply", "-f", git).err()).contains("deep: it is a directory", "c.json");
+    assertThat(proven("diff", "-f", git).err()).contains("add --recursive");
+    assertThat(prune("apply", "git").out()).contains("Tenant/b created");
+    assertThat(proven("apply", "-f", git, "--prune").err()).contains("would delete Tenant/b");
+    assertThat(prune("diff", "git").status()).isZero();
+  }
+
+  @Test
+  void prunesOnlyWhatThisSetAppliedAndNobodyHasTakenOrChanged() throws Exception {
+    String own = tenant("one/policy", "kept").resolveSibling("").toString();
+    List<Path> deleted =
+        List.of(
+            tenant("one/policy", "gone"),
+            tenant("one/policy", "moved"),
+            tenant("one/policy", "acme"));
+    assertThat(proven("apply", "-f", own).err()).isEmpty();
+    tenant("two/policy", "moved");
+    assertThat(prune("apply", "two/policy").out()).doesNotContain("pruned");
+    proven("apply", "-f", tenant("loose", "manual").toString());
+    proven("apply", "-f", write("edit.yaml", TENANT.replace("5", "6")).toString());
+    for (Path file : deleted) {
+      Files.delete(file);
+    }
+
+    assertThat(proven("apply", "-f", own).err()).contains("Tenant/gone", "--prune deletes it");
+    assertThat(proven("apply", "-f", own, "--prune", "--dry-run").out())
+        .contains("Tenant/gone pruned (dry run)");
+    CliRun diff = prune("diff", "one/policy");
+    assertThat(diff.status()).isOne();
+    assertThat(diff.out()).contains("Tenant/gone would be pruned").containsOnlyOnce("would be");
+    assertThat(prune("apply", "one/policy").err()).contains("rhizome policy rm Tenant/acme");
+    assertThat(proven("get", "Tenant").out())
+        .contains("kept", "moved", "manual", "acme")
+        .doesNotContain("gone");
+    assertThat(prune("diff", "one/policy").status()).isZero();
+  }
+
+  @Test
+  void theClonesOfARepositoryAreOneSet() throws Exception {
+    for (var clone :
+        Map.of(
+                "laptop",
+                "git@example.org:fleet/policy.git",
+                "job",
+                "https://ci:secret@example.org/fleet/policy")
+            .entrySet()) {
+      tenant(clone.getKey(), clone.getKey());
+      Files.writeString(
+          Files.createDirectory(dir.resolve(clone.getKey() + "/.git")).resolve("config"),
+          "[remote \"origin\"]\n\turl = " + clone.getValue() + "\n");
+    }
+
+    prune("apply", "laptop");
+
+    assertThat(prune("apply", "job").out()).contains("Tenant/laptop pruned");
   }
 
   @Test

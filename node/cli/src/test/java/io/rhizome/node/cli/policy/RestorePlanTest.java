@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -144,5 +145,13 @@ final class RestorePlanTest {
         EnrollmentKind.NODE.key(other.nodeId()),
         EntryBody.of(Roster.Entry.of("node-4", other, new TreeMap<>())));
     assertThat(plan(true).steps()).isEmpty();
+  }
+
+  @Test
+  void leavesTheUpgradeAndItsStopAlone() {
+    inBackup("Upgrade", 3);
+    put(now, UpgradeStep.KEY, "{}");
+
+    assertThat(plan(false).steps()).isEmpty();
   }
 }

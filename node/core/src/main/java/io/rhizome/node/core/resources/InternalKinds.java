@@ -18,12 +18,16 @@ final class InternalKinds {
   private static final Schema CERTIFIED_HOSTS =
       Schemas.compile(Schemas.text("/schemas/internal/CertifiedHosts.json"));
 
+  private static final Schema APPLY_SET =
+      Schemas.compile(Schemas.text("/schemas/internal/ApplySet.json"));
+
   private InternalKinds() {}
 
   /** Checks a document of that kind; an unknown kind is a fault. */
   static Optional<Fault> check(String kind, ObjectNode document) {
     return switch (kind) {
       case "ApiKey" -> apiKey(document);
+      case "ApplySet" -> Schemas.check(APPLY_SET, document);
       case "Certificate" -> Schemas.check(CERTIFICATE, document);
       case "CertifiedHosts" -> Schemas.check(CERTIFIED_HOSTS, document);
       default -> Optional.of(new Fault("/kind", "no kind '" + kind + "' is known here"));
