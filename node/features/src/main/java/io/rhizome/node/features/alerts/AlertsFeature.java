@@ -111,7 +111,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   @Override
   public void start() {
     var unused =
-        PolicyWatcher.ofKinds(node.policy(), AlertPolicy.KINDS::contains, changed -> readPolicy());
+        PolicyWatcher.ofKinds(node.policy(), AlertPolicy::dependsOn, changed -> readPolicy());
     readPolicy();
   }
 

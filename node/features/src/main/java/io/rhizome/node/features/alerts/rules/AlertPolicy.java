@@ -8,6 +8,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.v1.AlertInfo;
@@ -23,8 +24,11 @@ import org.slf4j.LoggerFactory;
 
 /** The rules, receivers and silences of one policy version. Immutable. */
 public record AlertPolicy(
-    List<AlertRule> rules, List<AlertReceiver> receivers, List<SilenceInfo> silences) {
-  public static final Set<String> KINDS =
+    List<AlertRule> rules,
+    List<AlertReceiver> receivers,
+    List<SilenceInfo> silences,
+    ExpectedOutages outages) {
+  private static final Set<String> KINDS =
       Set.of(Kind.ALERT.text(), Kind.RECEIVER.text(), Kind.SILENCE.text());
 
   private static final Logger log = LoggerFactory.getLogger(AlertPolicy.class);
@@ -39,6 +43,11 @@ public record AlertPolicy(
               JSON.createObjectNode()
                   .set("errors", JSON.createObjectNode().put("abovePercent", 5))));
 
+  /** True if a change of this kind can change what {@link #of} returns. */
+  public static boolean dependsOn(String kind) {
+    return KINDS.contains(kind) || SitePatterns.dependsOn(kind);
+  }
+
   public static AlertPolicy of(PolicySnapshot policy) {
     List<AlertReceiver> receivers = read(policy, Kind.RECEIVER, AlertReceiver::of);
     List<AlertRule> rules = read(policy, Kind.ALERT, AlertRule::new);
@@ -47,7 +56,11 @@ public record AlertPolicy(
           .filter(rule -> policy.get(Kind.ALERT.text(), rule.name()).isEmpty())
           .forEach(rules::add);
     }
-    return new AlertPolicy(rules, receivers, read(policy, Kind.SILENCE, AlertPolicy::silence));
+    return new AlertPolicy(
+        rules,
+        receivers,
+        read(policy, Kind.SILENCE, AlertPolicy::silence),
+        new ExpectedOutages(policy));
   }
 
   private static <T> List<T> read(
@@ -130,7 +143,8 @@ public record AlertPolicy(
             silence -> matches(silence.getAlert(), alert.getRule(), alert.getProblem().getKind()))
         .filter(silence -> matches(silence.getSubject(), alert.getProblem().getSubject()))
         .filter(silence -> matches(silence.getSite(), alert.getProblem().getSite()))
-        .findFirst();
+        .findFirst()
+        .or(() -> outages.silenceOf(Problem.fromMessage(alert.getProblem()), nowMillis));
   }
 
   private static boolean matches(String glob, String... names) {
