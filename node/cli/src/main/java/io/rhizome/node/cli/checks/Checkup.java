@@ -5,9 +5,11 @@ import com.sun.management.OperatingSystemMXBean;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.Version;
+import io.rhizome.node.executor.backend.OnnxRuntime;
 import io.rhizome.v1.RunChecksResponse;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -79,6 +81,12 @@ public final class Checkup {
     results.add(
         MachineChecks.memory(
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()));
+    OnnxRuntime.findFault(config.executor().onnxLibraries())
+        .ifPresent(
+            fault ->
+                results.add(
+                    CheckResult.failed(
+                        "libraries", "no ONNX model loads: " + fault, OnnxRuntime.CACHE_REMEDY)));
     results.addAll(gpus);
     Path llamaServer = config.executor().llamaServer();
     boolean optional = llamaServer == null && EngineChecks.anyAnswers(engines);

@@ -37,6 +37,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -90,11 +92,28 @@ final class PeerChecks implements AutoCloseable {
     List<CheckResult> results = new ArrayList<>();
     List<Endpoint> reached = new ArrayList<>();
     List<ChannelFuture> attempts = peers.stream().map(this::connect).toList();
+    List<CompletableFuture<Boolean>> strangers = new ArrayList<>();
+    for (int i = 0; i < peers.size(); i++) {
+      strangers.add(
+          key != null && attempts.get(i).awaitUninterruptibly().isSuccess()
+              ? isNoNode(key, peers.get(i))
+              : CompletableFuture.completedFuture(false));
+    }
     for (int i = 0; i < peers.size(); i++) {
       ChannelFuture attempt = attempts.get(i).awaitUninterruptibly();
       Endpoint peer = peers.get(i);
-      results.add(
-          describe((seeds.contains(peer) ? "the seed " : "the peer ") + peer, peer, attempt));
+      String named = (seeds.contains(peer) ? "the seed " : "the peer ") + peer;
+      if (strangers.get(i).join()) {
+        results.add(
+            CheckResult.warning(
+                REACH,
+                "something accepts TCP for "
+                    + named
+                    + ", but does not answer as a node of this mesh",
+                "sign in to the network's captive portal, or exempt this port from its firewall's inspection; else check the address"));
+        continue;
+      }
+      results.add(describe(named, peer, attempt));
       if (attempt.isSuccess()) {
         reached.add(peer);
       }
@@ -190,6 +209,34 @@ final class PeerChecks implements AutoCloseable {
         .connect(tunnels.address(peer));
   }
 
+  /**
+   * Completes with true if TLS fails, as at a captive portal. {@link #askPeers} explains a stall.
+   */
+  private CompletableFuture<Boolean> isNoNode(Identity key, Endpoint peer) {
+    AddressCalls calls;
+    try {
+      calls = callsOf(key);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return calls
+        .call(
+            peer,
+            LinkProbeServiceGrpc.getProbeMethod(),
+            PathProbe.PADDED.getDefaultInstanceForType())
+        .handle(
+            (answer, error) -> {
+              Status status = error == null ? Status.OK : Status.fromThrowable(error);
+              return status.getCode() == Status.Code.UNAVAILABLE
+                  && PathFault.of(status) == PathFault.REFUSED;
+            });
+  }
+
+  /** The answers only inform the operator, so any key of the peer will do. */
+  private AddressCalls callsOf(Identity key) throws IOException {
+    return new AddressCalls(loops, new MeshTls(key, Enrollments.NONE).clientOfStrangers(), tunnels);
+  }
+
   private CheckResult describe(String named, Endpoint peer, ChannelFuture attempt) {
     if (attempt.isSuccess()) {
       return CheckResult.ok(
@@ -213,10 +260,7 @@ final class PeerChecks implements AutoCloseable {
     String failure = "";
     for (Endpoint peer : reached.stream().limit(MAX_ASKED).toList()) {
       try (StandInPorts ports = running ? null : new StandInPorts(config.mesh())) {
-        // The answers only inform the operator, so any key will do.
-        AddressCalls calls =
-            new AddressCalls(
-                loops, new MeshTls(key, Enrollments.NONE).clientOfStrangers(), tunnels);
+        AddressCalls calls = callsOf(key);
         var large =
             calls
                 .call(peer, LinkProbeServiceGrpc.getProbeMethod(), PathProbe.PADDED)
@@ -257,14 +301,19 @@ final class PeerChecks implements AutoCloseable {
         failure = String.valueOf(e.getMessage());
       } catch (CompletionException e) {
         failure =
-            peer + " says " + String.valueOf(e.getCause() == null ? e : e.getCause().getMessage());
+            peer
+                + " says "
+                + Objects.requireNonNullElse(Status.fromThrowable(e).getDescription(), "nothing")
+                    .lines()
+                    .findFirst()
+                    .orElse("");
       }
     }
     return List.of(
         CheckResult.warning(
             CALL_BACK,
             "not checked: " + failure,
-            "it needs the mesh port, and a peer of release 0.4 that admits this node"));
+            "it needs the mesh port, and a peer that admits this node"));
   }
 
   private static CheckResult judge(

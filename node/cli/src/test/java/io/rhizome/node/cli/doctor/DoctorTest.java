@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.keys.Identity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -68,5 +71,38 @@ class DoctorTest {
               assertThat(run.status()).isEqualTo(1);
               assertThat(run.out()).contains("has lost its key", "restore it from a backup");
             });
+  }
+
+  @Test
+  void failsBehindACaptivePortal() throws IOException {
+    var unused =
+        Identity.loadOrCreate(Files.createDirectory(dir.resolve("identity")).resolve("node.key"));
+    try (ServerSocket portal = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
+      new Thread(() -> redirectAll(portal)).start();
+      Files.writeString(
+          dir.resolve(NodeConfig.FILE),
+          ANY_PORTS
+              + "http: {port: 0}\nseeds: [\"127.0.0.1:%d\"]\n".formatted(portal.getLocalPort()));
+
+      CliRun run = CliRun.of("doctor", dir.toString());
+
+      assertThat(run.out())
+          .contains("captive portal", "no seed answers")
+          .doesNotContain("Pipeline")
+          .doesNotContainPattern("ok +reachability");
+      assertThat(run.status()).isEqualTo(1);
+    }
+  }
+
+  private static void redirectAll(ServerSocket portal) {
+    while (!portal.isClosed()) {
+      try (Socket client = portal.accept()) {
+        client
+            .getOutputStream()
+            .write("HTTP/1.1 302 Found\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      } catch (IOException e) {
+        // The client or the test has ended.
+      }
+    }
   }
 }

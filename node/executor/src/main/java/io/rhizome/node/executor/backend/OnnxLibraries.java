@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +75,7 @@ final class OnnxLibraries {
     if (System.getProperty(PATH_PROPERTY) != null) {
       return;
     }
-    Path directory = Utils.getEngineCacheDir("onnxruntime").resolve(version());
+    Path directory = cache();
     for (String name : NAMES) {
       String file = System.mapLibraryName(name);
       URL resource = bundled(file);
@@ -84,6 +85,15 @@ final class OnnxLibraries {
       copyOnce(resource, directory.resolve(file));
     }
     use(directory);
+  }
+
+  private static Path cache() {
+    return Utils.getEngineCacheDir("onnxruntime").resolve(version());
+  }
+
+  static Optional<String> findFault(@Nullable Path libraries) {
+    return NativeDirectory.findFault(
+        (libraries == null ? cache() : libraries).resolve(System.mapLibraryName(BINDING)));
   }
 
   static void copyBinding(Path directory) throws IOException {

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  * the WebGPU provider makes it start earlier, to list its GPUs.
  */
 public final class OnnxRuntime implements GpuSource {
+  /** The remedy for a {@linkplain #findFault fault}. */
+  public static final String CACHE_REMEDY =
+      "set DJL_CACHE_DIR and XDG_CACHE_HOME to a writable directory that may hold programs, and restart the node";
+
   /** The ways in which the runtime computes. */
   enum ExecutionProvider {
     CPU,
@@ -75,6 +80,15 @@ public final class OnnxRuntime implements GpuSource {
     OnnxLibraries.copyBinding(directory);
   }
 
+  /**
+   * Returns why this machine cannot load the runtime's libraries, without loading them. Blocks.
+   *
+   * @param libraries their directory; null for the bundled ones
+   */
+  public static Optional<String> findFault(@Nullable Path libraries) {
+    return OnnxLibraries.findFault(libraries);
+  }
+
   /** Starts the runtime, unless it runs. Fails with {@code LOCAL_FAULT}. */
   synchronized OrtEnvironment start() throws InferenceException {
     if (environment != null) {
@@ -91,7 +105,10 @@ public final class OnnxRuntime implements GpuSource {
       return environment;
     } catch (IOException | RuntimeException | LinkageError e) {
       throw new InferenceException(
-          Code.LOCAL_FAULT, "ONNX Runtime does not start on this machine: " + e, e);
+          Code.LOCAL_FAULT,
+          "ONNX Runtime does not start on this machine: "
+              + findFault(libraries).map(fault -> fault + "; " + CACHE_REMEDY).orElse(e.toString()),
+          e);
     }
   }
 
