@@ -599,7 +599,8 @@ final class WorstBodyIT {
                 SMALL,
                 "",
                 "ReadLog",
-                "RunChecks"),
+                "RunChecks",
+                "Restart"),
             rows(
                 UpgradeServiceGrpc.getServiceDescriptor(),
                 Needs.OPERATOR,

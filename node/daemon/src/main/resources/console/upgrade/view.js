@@ -14,6 +14,7 @@ const TONES = {
   FETCHING: "info",
   READY: "info",
   SWITCHING: "info",
+  PROVING: "info",
   COMPLETED: "good",
   DONE: "good",
   STOPPED: "warn",
@@ -52,7 +53,7 @@ function showUpgrade(upgrade) {
     return html`
       <p class="card empty">There is no upgrade. An operator starts one with “rhizome upgrade PACKAGE”.</p>
     `;
-  const done = nodes.filter(({ stage }) => stage === "DONE").length;
+  const done = nodes.filter(({ stage }) => stage === "DONE" || stage === "PROVING").length;
   const stop = () => plan(upgrade, { verdict: "stop" });
   const resume = () => plan(upgrade, { verdict: undefined, attempt: Number(policy_version) + 1 });
   return html`

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
     matches = "true",
     disabledReason = "takes minutes: .ci/nightly upgrades")
 final class SelfUpgradeIT {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration LIMIT = Duration.ofMinutes(5);
 
   /** One command sends the package, and waits for its unpacking, a restart and the trial. */
   private static final Duration UPGRADE_LIMIT = Duration.ofMinutes(10);

@@ -267,7 +267,7 @@ public final class Node implements AutoCloseable {
     add(new DriftFeature(node, overview.reports()));
     OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
     add(new AdminFeature(node, placement, overview, ollama.models()));
-    add(new SupportFeature(node, process));
+    add(new SupportFeature(node, process, restart::complete));
     add(new ConsoleFeature(node, () -> httpEndpoint().port()));
 
     add(new TrustFeature(node, requests.local.source(), cluster.certificates));

@@ -14,14 +14,24 @@ public enum Stage {
   READY,
   /** It restarts, or the release is on trial. */
   SWITCHING,
+  /**
+   * It runs the release, and its wave waits to see that last. Release 0.5 reads this as unknown,
+   * and waits too.
+   */
+  PROVING,
   DONE,
   /** It has gone back to the release before. */
   FAILED,
   /** It does not take part. */
   EXCLUDED;
 
-  /** True if a present node is expected to reach {@link #DONE} by itself. */
+  /** True if the node has confirmed the release, and runs it. */
+  public boolean runsRelease() {
+    return this == PROVING || this == DONE;
+  }
+
+  /** True if a present node is expected to switch by itself, or is switching. */
   public boolean isPending() {
-    return this != BLOCKED && this != DONE && this != FAILED && this != EXCLUDED;
+    return this != BLOCKED && !runsRelease() && this != FAILED && this != EXCLUDED;
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.scheduler.upgrade;
 
 import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Turns {
   private final SortedMap<NodeId, Promise> promises = new TreeMap<>();
+  private final SortedMap<NodeId, Long> awaySinceNanos = new TreeMap<>();
   private State state;
   private OptionalLong sharerAbsentSinceNanos = OptionalLong.empty();
 
@@ -114,6 +116,32 @@ public final class Turns {
       state = State.ASKING;
     }
     return plan;
+  }
+
+  /**
+   * Stops waiting for the nodes of other sites that have been away for {@code limitNanos}. A site
+   * that loses its link would otherwise believe for ever that one of them is switching.
+   *
+   * @return the hosts to {@link #ask} with
+   */
+  public List<UpgradeHost> forgetLost(
+      UpgradeHost self, List<UpgradeHost> hosts, long limitNanos, long nowNanos) {
+    SortedMap<NodeId, Long> before = new TreeMap<>(awaySinceNanos);
+    awaySinceNanos.clear();
+    List<UpgradeHost> kept = new ArrayList<>();
+    for (UpgradeHost host : hosts) {
+      boolean tied = host.site().equals(self.site()) || (host.voter() && self.voter());
+      if (!host.present() && !tied) {
+        long sinceNanos = before.getOrDefault(host.id(), nowNanos);
+        awaySinceNanos.put(host.id(), sinceNanos);
+        if (nowNanos - sinceNanos >= limitNanos) {
+          promises.remove(host.id());
+          continue;
+        }
+      }
+      kept.add(host);
+    }
+    return kept;
   }
 
   /** Ends the asking. If all have promised, the node must switch, or call {@link #onBack}. */

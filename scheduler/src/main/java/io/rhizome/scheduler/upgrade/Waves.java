@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * The waves of one attempt. A wave ends once its present nodes have settled, and one of them runs
  * the release. After {@code skipAfter} it ends without the slow and the absent ones. It never ends
- * while the only nodes that tried are still switching. Not thread-safe.
+ * while the only nodes that tried are still switching, or proving the release. Not thread-safe.
  */
 public final class Waves {
   private final List<? extends Collection<String>> sites;
@@ -69,6 +69,13 @@ public final class Waves {
       }
       if (host.isSwitching() && !(proven && overdue)) {
         return Optional.of(host.name() + " has not confirmed the release yet");
+      }
+      if (host.stage() == Stage.PROVING && !(proven && overdue)) {
+        return Optional.of(
+            host.name()
+                + (host.present()
+                    ? " is proving the release"
+                    : " went away while it was proving the release"));
       }
     }
     if (overdue || own.isEmpty()) {

@@ -113,4 +113,26 @@ final class WavesAndTurnsTest {
     turns.onAnswers(false);
     assertThat(turns.ask(self, List.of(self), false, 0, 10).asked()).isEmpty();
   }
+
+  @Test
+  void aWaveLastsWhileItsNodesProveTheRelease() {
+    assertThat(waveAt(0, host(1, "a", true, Stage.DONE), host(2, "a", true, Stage.PROVING)))
+        .isZero();
+    assertThat(waveAt(9 * SKIP_AFTER, host(1, "a", true, Stage.PROVING))).isZero();
+    assertThat(waveAt(9 * SKIP_AFTER, host(1, "a", false, Stage.PROVING))).isZero();
+  }
+
+  @Test
+  void aSiteThatIsCutOffStopsWaitingForTheSwitchOfAFarNodeOnly() {
+    UpgradeHost self = host(1, "a", true, Stage.READY, "holds m");
+    UpgradeHost far = host(2, "b", false, Stage.SWITCHING, "holds m");
+    UpgradeHost near = host(3, "a", false, Stage.SWITCHING);
+    List<UpgradeHost> hosts = List.of(self, far, near);
+    Turns turns = new Turns(new TreeMap<>(), false);
+    assertThat(turns.onAsked(far.id(), new Turns.Promise("", 99, 0))).isTrue();
+
+    assertThat(turns.forgetLost(self, hosts, 10, 5)).isEqualTo(hosts);
+    assertThat(turns.forgetLost(self, hosts, 10, 15)).containsExactly(self, near);
+    assertThat(turns.promises(15)).isEmpty();
+  }
 }

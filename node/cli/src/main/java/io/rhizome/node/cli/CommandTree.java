@@ -17,6 +17,7 @@ import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.doctor.LogsCommand;
+import io.rhizome.node.cli.doctor.RestartCommand;
 import io.rhizome.node.cli.drift.DriftCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.gpu.GpuCommand;
@@ -123,6 +124,7 @@ final class CommandTree {
           new Verb("node", "ls", NodesCommand.class),
           new Verb("node", "health", HealthCommand.class),
           new Verb("node", "logs", LogsCommand.class),
+          new Verb("node", "restart", RestartCommand.class),
           new Verb("node", "drain", DrainCommand.class),
           new Verb("node", "pause", PauseCommand.class),
           new Verb("node", "resume", ResumeCommand.class),
@@ -182,7 +184,9 @@ final class CommandTree {
   private record Verb(String noun, String name, Class<?> type) {}
 
   /** {@code rhizome node ...}. */
-  @Command(name = "node", description = "List, drain, pause and remove nodes, and read their logs.")
+  @Command(
+      name = "node",
+      description = "List, drain, pause, restart and remove nodes, and read their logs.")
   static final class NodeCommand extends CommandGroup {}
 
   /** {@code rhizome mesh ...}. */
@@ -211,7 +215,11 @@ final class CommandTree {
     return VERBS.stream()
         .filter(
             verb ->
-                !List.of(KindRemoveCommand.class, LogsCommand.class, RightsCommand.class)
+                !List.of(
+                        KindRemoveCommand.class,
+                        LogsCommand.class,
+                        RightsCommand.class,
+                        RestartCommand.class)
                     .contains(verb.type()))
         .filter(verb -> !TOP_LEVEL.contains(verb.type()));
   }

@@ -3,15 +3,25 @@ package io.rhizome.node.cli.setup;
 
 import com.sun.jna.Library;
 import com.sun.jna.Native;
+import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.DirectoryLock;
+import io.rhizome.node.base.runtime.PrivateDirectory;
+import io.rhizome.node.base.runtime.Version;
+import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.node.features.upgrade.ReleaseDirectory;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +73,43 @@ record Loader(Program program, ReleaseDirectory releases, List<String> arguments
         && Files.isRegularFile(program.loader())
         && !DirectoryLock.isHeld(releases.path().resolveSibling(""))
         && releases.overrides(program.installation());
+  }
+
+  /** Refuses data that this release cannot read, and stamps it against older ones. */
+  void claimData() throws IOException {
+    Path data = releases.path().resolveSibling("");
+    try (InputStream in =
+        Objects.requireNonNull(Loader.class.getResourceAsStream("/" + DataStamp.RESOURCE))) {
+      new DataStamp(data)
+          .claim(Version.NUMBER, new String(in.readAllBytes(), StandardCharsets.UTF_8).strip());
+    }
+  }
+
+  /** Prepares a restart that an operator asks for. Returns the reason against it, if any. */
+  Optional<String> prepareRestart(Path settings, Map<String, String> flags) {
+    try {
+      if (!program.hasLoader()) {
+        return Optional.of(
+            "this node cannot start itself, as in a container or on Windows; restart its container or service");
+      }
+      if (releases.hasTrial()) {
+        return Optional.of(
+            "this node is switching to another release; wait for `rhizome upgrade status`");
+      }
+      var unusedConfig =
+          ConfigReport.readCopy(settings, settings, System.getenv(), new TreeMap<>(flags)).config();
+      PrivateDirectory.create(releases.path());
+      // As at any start, a package that the owner has installed takes over.
+      var unused = releases.overrides(program.installation());
+      log.info("restarting, because an operator asks for it");
+      return Optional.empty();
+    } catch (ConfigException e) {
+      // The message quotes what the owner wrote, which could be a secret.
+      return Optional.of(
+          "the node would not start with its present settings; run `rhizome config check` on its machine");
+    } catch (IOException e) {
+      return Optional.of("the node might not start again: " + e + "; check its disk");
+    }
   }
 
   /** Ends a process whose node has stopped for another release. */

@@ -185,7 +185,7 @@ public final class UpCommand implements Callable<Integer> {
     if (loader.isDue()) {
       return loader.run();
     }
-    OwnProcess process = claimProcess(report, loader);
+    OwnProcess process = claimProcess(report, loader, first.mesh().settings(), flags);
     if (process.log() != null) {
       first.quietLog();
     }
@@ -208,16 +208,23 @@ public final class UpCommand implements Callable<Integer> {
     if (loader.isDue()) {
       return loader.run();
     }
-    OwnProcess process = claimProcess(report, loader);
+    OwnProcess process = claimProcess(report, loader, file, flags);
     return serve(
         report.config(), process, loader, out, node -> KeptFiles.keep(file, report.config()));
   }
 
   /** Gives the node this process's log, which begins with the warnings about its settings. */
-  private static OwnProcess claimProcess(ConfigReport report, Loader loader) {
+  private static OwnProcess claimProcess(
+      ConfigReport report, Loader loader, Path settings, Map<String, String> flags)
+      throws IOException {
+    loader.claimData();
     NodeLog kept = ProcessLog.begin(report.read().data());
     report.warnings().forEach(log::warn);
-    return new OwnProcess(kept, () -> Checkup.ofThisProcess(report), loader.program());
+    return new OwnProcess(
+        kept,
+        () -> Checkup.ofThisProcess(report),
+        loader.program(),
+        () -> loader.prepareRestart(settings, flags));
   }
 
   /** The work of a command between its node's warm-up and the ready line. */

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.upgrade;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.client.calls.ReleaseUpload;
 import io.rhizome.node.cli.options.WaveText;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Spec;
       UpgradeStepCommand.Stop.class,
       UpgradeStepCommand.Resume.class,
       UpgradeStepCommand.Complete.class,
+      UndoCommand.class,
       ProbeCommand.class
     })
 public final class UpgradeCommand implements Callable<Integer> {
@@ -69,7 +71,8 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Option(
       names = "--trial",
       paramLabel = "DURATION",
-      description = "The time in which a node must serve with the new release (default: 5m).")
+      description =
+          "The time in which a node must serve with the new release (default: 5m). A wave lasts twice as long.")
   @Nullable String trial;
 
   @Option(
@@ -83,8 +86,15 @@ public final class UpgradeCommand implements Callable<Integer> {
       names = "--downgrade-from",
       paramLabel = "VERSION",
       description =
-          "Also replace newer releases up to this one. An older release may not read their data.")
+          "Also replace newer releases up to this one. A node whose data the older release cannot read is left out.")
   String downgradeFrom = "";
+
+  @Option(
+      names = "--window",
+      paramLabel = "HH:MM-HH:MM",
+      description =
+          "The daily time in which nodes may switch, in UTC. All nodes must run 0.6 or later.")
+  @Nullable String window;
 
   @Option(names = "--no-wait", description = "End once the upgrade has begun.")
   boolean noWait;
@@ -93,7 +103,8 @@ public final class UpgradeCommand implements Callable<Integer> {
   public Integer call() throws IOException, StatusException, InterruptedException {
     if (files.isEmpty()) {
       throw new ParameterException(
-          spec.commandLine(), "missing a package, or a command: status, stop, resume or complete");
+          spec.commandLine(),
+          "missing a package, or a command: status, stop, resume, complete or undo");
     }
     long version;
     try (Packages packages = new Packages();
@@ -108,6 +119,13 @@ public final class UpgradeCommand implements Callable<Integer> {
       ApplyWarnings.of(List.of(document), view.snapshot(), view.fleet())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
       version = view.propose(List.of(PlannedChange.of(document, view.snapshot()).change()));
+    } catch (StatusRuntimeException e) {
+      if (window != null && e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
+        throw new ConfigException(
+            e.getStatus().getDescription() + "; leave out --window while a node runs release 0.5",
+            e);
+      }
+      throw e;
     }
     UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
     return noWait ? watch.show() : watch.follow(version);
@@ -130,6 +148,12 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
     (waves.isEmpty() ? DEFAULT_WAVES : waves)
         .forEach(wave -> fields.withArrayProperty("waves").add(WaveText.parse(wave)));
+    fields.set(
+        "waves",
+        UpgradeSchedule.amongPresentSites(fields.withArrayProperty("waves"), view.fleet()));
+    if (window != null) {
+      fields.set("window", UpgradeSchedule.window(window));
+    }
     return UpgradeStepCommand.document(
         UpgradeStepCommand.UPGRADE, UpgradeStepCommand.asNewAttempt(fields, view));
   }

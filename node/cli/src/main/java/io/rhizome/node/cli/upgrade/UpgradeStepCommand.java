@@ -6,6 +6,7 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.DocumentCommit;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
@@ -31,14 +32,23 @@ abstract class UpgradeStepCommand implements Callable<Integer> {
 
   abstract ObjectNode edit(ObjectNode fields, PolicyView view);
 
+  /** Edits the Upgrade itself, after {@code upgrade undo}. */
+  ObjectNode editUndone(ObjectNode upgrade, PolicyView view) {
+    throw new ConfigException("the upgrade is undone; `rhizome upgrade resume` begins it anew");
+  }
+
   @Override
   public Integer call() throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
       Resource current =
           view.find(UPGRADE).orElseThrow(() -> new ConfigException(UpgradeWatch.NO_UPGRADE));
       ObjectNode fields = UpgradeStep.inForce(current, view.find(UpgradeStep.KEY).orElse(null));
-      new DocumentCommit(spec.commandLine(), policy.json, false, false)
-          .run(List.of(document(UpgradeStep.KEY, edit(fields, view))), view);
+      ObjectNode upgrade = CanonicalJson.read(current.body()).deepCopy();
+      ResourceDocument edited =
+          UpgradeStep.isUndo(upgrade, fields)
+              ? document(UPGRADE, editUndone(upgrade, view))
+              : document(UpgradeStep.KEY, edit(fields, view));
+      new DocumentCommit(spec.commandLine(), policy.json, false, false).run(List.of(edited), view);
       return 0;
     }
   }
@@ -68,11 +78,18 @@ abstract class UpgradeStepCommand implements Callable<Integer> {
 
   @Command(
       name = "resume",
-      description = "Go on after a stop or a failure. Nodes that went back try the release again.")
+      description =
+          "Go on after a stop, a failure or an undo. Nodes that went back try the release again.")
   static final class Resume extends UpgradeStepCommand {
     @Override
     ObjectNode edit(ObjectNode fields, PolicyView view) {
       return asNewAttempt(fields, view);
+    }
+
+    @Override
+    ObjectNode editUndone(ObjectNode upgrade, PolicyView view) {
+      return asNewAttempt(upgrade, view)
+          .put("release", UpgradeStep.numberOf(upgrade.path("release").asText()));
     }
   }
 

@@ -7,6 +7,8 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeNodeInfo;
@@ -25,7 +27,8 @@ import picocli.CommandLine;
 record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
   static final String NO_UPGRADE = "policy has no Upgrade; `rhizome upgrade PACKAGE` writes one";
 
-  private static final String GIVE_UP = "to give up: rhizome policy rm Upgrade/mesh";
+  private static final String GIVE_UP =
+      "to go back: rhizome upgrade undo; to give up: rhizome policy rm Upgrade/mesh";
 
   private static final Duration POLL = Duration.ofSeconds(2);
 
@@ -46,6 +49,54 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
 
   /** Follows the upgrade of this version of policy or a later one, and returns the exit status. */
   int follow(long policyVersion) throws InterruptedException {
+    UpgradeStatus end = awaitEnd(policyVersion);
+    return end.getPhase().equals("COMPLETED") && count(end, "DONE") > 0 ? 0 : ExitStatus.FAILED;
+  }
+
+  /** Like {@link #follow}, for an undo. It fails if a node keeps the release. */
+  int followUndo(long policyVersion) throws InterruptedException {
+    UpgradeStatus end = awaitEnd(policyVersion);
+    return isUndo(end) && count(end, "DONE") == 0 ? 0 : ExitStatus.FAILED;
+  }
+
+  /** This reads the documents, because the node that answers may run release 0.5. */
+  private static boolean isUndo(UpgradeStatus status) {
+    return status.getPhase().equals("STOPPED")
+        && UpgradeStep.isUndo(
+            CanonicalJson.read(status.getSpec()), CanonicalJson.read(status.getStep()));
+  }
+
+  private static boolean isUnderWay(UpgradeStatus status) {
+    return status.getPhase().equals("RUNNING")
+        || (isUndo(status)
+            && status.getNodesList().stream()
+                .anyMatch(
+                    each ->
+                        each.getStage().equals("SWITCHING")
+                            || (each.getPresent()
+                                && List.of("UNKNOWN", "READY").contains(each.getStage()))));
+  }
+
+  private static String headline(UpgradeStatus status) {
+    if (isUndo(status)) {
+      return "release %s: %s; %d of %d nodes are rid of it"
+          .formatted(
+              UpgradeStep.numberOf(status.getVersion()),
+              isUnderWay(status) ? "going back" : "undone",
+              count(status, "WAITING"),
+              status.getNodesCount());
+    }
+    return "release %s: %s, wave %d of %d; %d of %d nodes run it"
+        .formatted(
+            status.getVersion(),
+            status.getPhase().toLowerCase(Locale.ROOT),
+            status.getWave(),
+            status.getWaves(),
+            count(status, "DONE") + count(status, "PROVING"),
+            status.getNodesCount());
+  }
+
+  private UpgradeStatus awaitEnd(long policyVersion) throws InterruptedException {
     PrintWriter err = command.getErr();
     Map<String, String> shown = new HashMap<>();
     OptionalLong answeredNanos =
@@ -54,11 +105,9 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
       try (NodeClient client = node.connect()) {
         for (UpgradeStatus status = client.upgrade(); ; status = client.upgrade()) {
           answeredNanos = OptionalLong.of(System.nanoTime());
-          if (status.getPolicyVersion() >= policyVersion && !status.getPhase().equals("RUNNING")) {
+          if (status.getPolicyVersion() >= policyVersion && !isUnderWay(status)) {
             print(status);
-            return status.getPhase().equals("COMPLETED") && count(status, "DONE") > 0
-                ? 0
-                : ExitStatus.FAILED;
+            return status;
           }
           printChanges(status, shown, err);
           Thread.sleep(POLL.toMillis());
@@ -82,8 +131,10 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
       UpgradeStatus status, Map<String, String> shown, PrintWriter err) {
     printChange(
         "",
-        "wave %d of %d; to stop: rhizome upgrade stop"
-            .formatted(status.getWave(), status.getWaves()),
+        isUndo(status)
+            ? headline(status)
+            : "wave %d of %d; to stop: rhizome upgrade stop"
+                .formatted(status.getWave(), status.getWaves()),
         shown,
         err);
     for (UpgradeNodeInfo each : status.getNodesList()) {
@@ -116,16 +167,7 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
       out.println(json ? Json.document(Json.of(status)) : NO_UPGRADE);
       return;
     }
-    out.println(
-        Printable.escape(
-            "release %s: %s, wave %d of %d; %d of %d nodes run it"
-                .formatted(
-                    status.getVersion(),
-                    status.getPhase().toLowerCase(Locale.ROOT),
-                    status.getWave(),
-                    status.getWaves(),
-                    count(status, "DONE"),
-                    status.getNodesCount())));
+    out.println(Printable.escape(headline(status)));
     if (!status.getWaitingFor().isEmpty()) {
       out.println("waiting: " + Printable.escape(status.getWaitingFor()));
     }
@@ -153,7 +195,11 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     }
     switch (status.getPhase()) {
       case "RUNNING" -> out.println("to stop it: rhizome upgrade stop");
-      case "STOPPED" -> out.println("to go on: rhizome upgrade resume; " + GIVE_UP);
+      case "STOPPED" ->
+          out.println(
+              isUndo(status)
+                  ? "nodes that are away go back when they return; to try again: rhizome upgrade resume"
+                  : "to go on: rhizome upgrade resume; " + GIVE_UP);
       case "FAILED" -> {
         out.println("to read why: rhizome node logs --on NODE");
         out.println("to try again: rhizome upgrade resume; " + GIVE_UP);

@@ -17,7 +17,25 @@ import org.jspecify.annotations.Nullable;
 public final class UpgradeStep {
   public static final ResourceKey KEY = new ResourceKey(Kind.UPGRADE_STEP.text(), "mesh");
 
+  /**
+   * Ends the field {@code release} of a stopped Upgrade that nodes must undo. Voters of release 0.5
+   * would refuse a new field or verdict, and an upgrade from 0.5 must be undone through them.
+   */
+  public static final String UNDO = "-undo";
+
   private UpgradeStep() {}
+
+  /** Returns the number in the field {@code release}, without the mark of an undo. */
+  public static String numberOf(String release) {
+    return release.replaceFirst(UNDO + "$", "");
+  }
+
+  /** True if an Upgrade asks nodes to go back, and the step in force has not resumed it. */
+  public static boolean isUndo(JsonNode upgrade, JsonNode step) {
+    return upgrade.path("release").asText().endsWith(UNDO)
+        && step.path("verdict").asText().equals("stop")
+        && step.path("attempt").asLong() == upgrade.path("attempt").asLong(1);
+  }
 
   /** Returns the spec of the step in force: the stored one, unless that is of another upgrade. */
   public static ObjectNode inForce(Resource upgrade, @Nullable Resource step) {

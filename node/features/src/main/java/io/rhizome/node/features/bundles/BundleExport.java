@@ -277,7 +277,7 @@ final class BundleExport {
             .filter(each -> each.getSite().equals(request.getSite()))
             .map(UpgradeNodeInfo::getStage)
             .toList();
-    return !stages.isEmpty() && List.of("DONE", "EXCLUDED").containsAll(stages);
+    return !stages.isEmpty() && List.of("PROVING", "DONE", "EXCLUDED").containsAll(stages);
   }
 
   private Item add(SignedManifest manifest, List<Roster.Entry> readers) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.bundles;
 
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
@@ -47,6 +48,11 @@ public final class BundlesFeature implements Feature {
   @Override
   public List<PeerService> peerServices() {
     return List.of(PeerService.of(new BundlePeerService(bundles)).blockingOn(threads));
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    bundles.addMetrics(registry);
   }
 
   @Override

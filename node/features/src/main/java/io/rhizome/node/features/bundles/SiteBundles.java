@@ -2,6 +2,9 @@
 package io.rhizome.node.features.bundles;
 
 import com.google.protobuf.ByteString;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.BundleLedger;
@@ -32,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -73,6 +77,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   /** The present offers that failed verification, as those do that are older than this node. */
   private final Set<Offer> refused = ConcurrentHashMap.newKeySet();
 
+  private final AtomicLong taken = new AtomicLong();
   private volatile Ledger ledger;
 
   /** While a bundle waits, no other is fetched. Only rounds write it. */
@@ -183,6 +188,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       deleteUnkept();
     }
     age.reset();
+    taken.incrementAndGet();
     log.info(
         "took bundle {}, with policy version {} and {} items", id, bundle.version(), items.size());
     advertise();
@@ -265,6 +271,25 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       return Long.MAX_VALUE;
     }
     return age.nanos(known.getConfirmedMillis(), ClockReading.of(node.runtime()));
+  }
+
+  void addMetrics(MeterRegistry registry) {
+    FunctionCounter.builder("rhizome.bundles.taken", taken, AtomicLong::doubleValue)
+        .description("Bundles that this node took, from a file or from its site")
+        .register(registry);
+    Gauge.builder(
+            "rhizome.bundle.written.timestamp.seconds",
+            () ->
+                ledger.stored().getKeptList().stream()
+                        .mapToLong(BundleLedger.Kept::getWrittenMillis)
+                        .max()
+                        .orElse(0)
+                    / 1e3)
+        .description("When the newest bundle here was written; 0 for none")
+        .register(registry);
+    Gauge.builder("rhizome.bundle.loads.waiting", () -> ledger.stored().getLoadsCount())
+        .description("Models from bundles that have yet to be loaded")
+        .register(registry);
   }
 
   List<Problem> problems() {

@@ -2,18 +2,28 @@
 package io.rhizome.node.features.support;
 
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import java.util.List;
+import java.util.function.IntConsumer;
 
-/** Lets operators, and nobody else, read the node's log and check its machine. */
+/** Lets operators, and nobody else, read the node's log, check its machine and restart it. */
 public final class SupportFeature implements Feature {
   private final SupportContext node;
   private final SupportService service;
 
-  public SupportFeature(SupportContext node, OwnProcess process) {
+  public SupportFeature(SupportContext node, OwnProcess process, IntConsumer restart) {
     this.node = node;
-    service = new SupportService(process, node.runtime(), node.blocking());
+    service =
+        new SupportService(
+            process,
+            node.runtime(),
+            node.blocking(),
+            new SupportService.Restartable(
+                node.id().toString(),
+                node.serving()::isPaused,
+                () -> restart.accept(Program.START_AGAIN)));
   }
 
   @Override

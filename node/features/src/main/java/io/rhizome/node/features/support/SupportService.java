@@ -8,15 +8,19 @@ import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.v1.ReadLogRequest;
 import io.rhizome.v1.ReadLogResponse;
+import io.rhizome.v1.RestartRequest;
+import io.rhizome.v1.RestartResponse;
 import io.rhizome.v1.RunChecksRequest;
 import io.rhizome.v1.RunChecksResponse;
 import io.rhizome.v1.SupportServiceGrpc;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Implements {@code rhizome.v1.SupportService}. Its handlers block. */
@@ -33,12 +37,17 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
   private final OwnProcess process;
   private final NodeRuntime runtime;
   private final Executor blocking;
+  private final Restartable node;
   private final Semaphore checking = new Semaphore(1);
   private final Semaphore reading = new Semaphore(MAX_READERS);
   private final Set<LogStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean draining;
 
-  SupportService(OwnProcess process, NodeRuntime runtime, Executor blocking) {
+  /** What a restart needs of the node. {@code restart} must not block. */
+  record Restartable(String id, BooleanSupplier isPaused, Runnable restart) {}
+
+  SupportService(OwnProcess process, NodeRuntime runtime, Executor blocking, Restartable node) {
+    this.node = node;
     this.process = process;
     this.runtime = runtime;
     this.blocking = blocking;
@@ -115,6 +124,26 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
       observer.onNext(response);
       observer.onCompleted();
     }
+  }
+
+  @Override
+  public void restart(RestartRequest request, StreamObserver<RestartResponse> observer) {
+    if (!request.getNodeId().equals(node.id())) {
+      refuse(observer, Status.INVALID_ARGUMENT, "'node_id' must be this node's id, " + node.id());
+      return;
+    }
+    Optional<String> obstacle =
+        node.isPaused().getAsBoolean()
+            ? Optional.of(
+                "the node is paused, and a restart would end that; run `rhizome node resume` first")
+            : process.prepareRestart().get();
+    if (obstacle.isPresent()) {
+      refuse(observer, Status.FAILED_PRECONDITION, obstacle.get());
+      return;
+    }
+    observer.onNext(RestartResponse.getDefaultInstance());
+    observer.onCompleted();
+    node.restart().run();
   }
 
   private static void refuse(StreamObserver<?> observer, Status status, String why) {

@@ -5,6 +5,7 @@ import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.UpgradeProgress;
 import io.rhizome.scheduler.upgrade.Waves;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt at an upgrade, as this node knows it. Only the driver's rounds use it. */
@@ -15,6 +16,11 @@ final class Attempt {
   private UpgradeProgress progress;
   private Stage stage = Stage.UNKNOWN;
   private Cause cause = Cause.NONE;
+
+  /** The time for which the window has been open. Only that counts towards {@code skipAfter}. */
+  private long openNanos;
+
+  private OptionalLong lastOpenNanos = OptionalLong.empty();
 
   /** Null unless this node is on its way to the release. */
   private @Nullable Switch own;
@@ -78,38 +84,68 @@ final class Attempt {
 
   /** True if a step may come soon, or a failure that this node must pass on. */
   boolean needsRounds() {
-    boolean moves = own != null && isOwnWaveOpen() && !isSettled(own.stage());
-    boolean judges = mesh.isVoter() && wave() < waves.last();
-    return isRunning() && (moves || judges || mesh.seesSwitch(document.attempt()));
+    boolean moves = own != null && mayMove() && !isSettled(own.stage()) && !own.isHeld();
+    boolean judges = mesh.isVoter() && wave() < waves.last() && lastOpenNanos.isPresent();
+    return moves || (isRunning() && (judges || mesh.seesSwitch(document.attempt())));
+  }
+
+  /** The clock of the {@link #waves}. */
+  long openNanos() {
+    return openNanos;
+  }
+
+  /** Sets the stage of a node that runs the release. Its probation is null once that has ended. */
+  void updateProof(@Nullable Probation probation, long nowNanos) {
+    if (own != null || !stage.runsRelease() || document.isUndo()) {
+      return;
+    }
+    boolean crashed = probation != null && probation.crashes() > 0;
+    boolean proves =
+        probation != null
+            && probation.servedNanos(nowNanos) < document.proofTime().toNanos()
+            && (crashed || isAwaited());
+    settle(proves ? Stage.PROVING : Stage.DONE, crashed ? Cause.CRASHED : Cause.NONE);
+  }
+
+  /** True if a later wave waits for this node's. */
+  private boolean isAwaited() {
+    return wave() < waves.last()
+        && waves.of(mesh.ownSite()) == wave()
+        && mesh.mayHaveNodeAt(site -> waves.of(site) > wave());
   }
 
   private static boolean isSettled(Stage stage) {
     return stage == Stage.DONE || stage == Stage.EXCLUDED;
   }
 
-  private boolean isOwnWaveOpen() {
-    return waves.of(mesh.ownSite()) <= wave();
+  private boolean mayMove() {
+    return document.isUndo() || (isRunning() && waves.of(mesh.ownSite()) <= wave());
   }
 
   /** Merges the progress, begins the waves that are due, and takes this node's next step. */
-  void runRound(boolean serves, long nowNanos) {
+  void runRound(boolean serves, long nowNanos, long wallMillis) {
+    openNanos += nowNanos - lastOpenNanos.orElse(nowNanos);
+    lastOpenNanos =
+        document.isWindowOpen(wallMillis) ? OptionalLong.of(nowNanos) : OptionalLong.empty();
     Stage now = label().stage();
     progress =
         progress
             .merge(mesh.heardProgress(document.attempt()))
             .merge(
                 new UpgradeProgress(
-                    0, now == Stage.DONE ? 1 << document.ownPlatform() : 0, now == Stage.FAILED));
+                    0, now.runsRelease() ? 1 << document.ownPlatform() : 0, now == Stage.FAILED));
     if (serves
         && isRunning()
         && wave() < waves.last()
         && mesh.isVoter()
         && mesh.hasCurrentPolicy()) {
-      progress = waves.advance(progress, mesh.hosts(document.attempt()), nowNanos);
+      progress = waves.advance(progress, mesh.hosts(document.attempt()), openNanos);
     }
-    if (own != null && serves && isRunning() && isOwnWaveOpen()) {
+    if (own != null && serves && mayMove()) {
       own.proceed(
-          document, !document.isForced() && !progress.isProven(document.ownPlatform()), nowNanos);
+          document,
+          !document.isForced() && !document.isUndo() && !progress.isProven(document.ownPlatform()),
+          nowNanos);
     } else {
       pause();
     }

@@ -22,11 +22,21 @@ enum Cause {
   TOO_OLD(
       "its release could not read the new one's data if it had to go back; first upgrade to a release in between"),
 
+  UNREADABLE("the release is too old to read its data; choose a newer one"),
+  NO_WAY_BACK(
+      "it has no earlier release that reads its data; use `rhizome upgrade OLDER --downgrade-from VERSION`"),
+
+  PAUSED("it is paused, and switches after `rhizome node resume`"),
+  WINDOW("it waits for the upgrade's daily window"),
+  CRASHED("the release has crashed here; the node goes back at the third crash"),
+
   NO_FILES("it cannot get or unpack the release; `rhizome status` says why"),
 
-  EXITS("the release exited three times before it confirmed"),
+  EXITS("the release exited three times, in its trial or its first hours"),
+  REQUESTS("most requests for a model failed under the release"),
   HANGS("the release did not serve within the time of its trial"),
-  NO_PEERS("the release reached no peer or got no policy, unlike the release before"),
+  NO_PEERS(
+      "in two trials, the release reached no peer or got no policy, unlike the release before"),
   ISOLATED(
       "in two trials, the release reached no peer or got no policy, unlike the release before"),
   RESTARTS(

@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -52,6 +53,16 @@ final class MeshSurvey {
 
   boolean isVoter() {
     return voters().contains(node.id());
+  }
+
+  SortedMap<String, RequestFailures.Count> ownRequests() {
+    return RequestFailures.count(node.serving().counters(), node.models().resident());
+  }
+
+  /** True if the mesh may have a node at such a site. A leaf does not know the other leaves. */
+  boolean mayHaveNodeAt(Predicate<String> site) {
+    return node.members().far().mayExist()
+        || node.members().all().stream().map(KnownMember::site).anyMatch(site);
   }
 
   String ownSite() {

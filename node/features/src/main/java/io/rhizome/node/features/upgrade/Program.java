@@ -45,6 +45,22 @@ public record Program(Path installation, Path running) {
     }
   }
 
+  /** Returns a text that differs between two installations of one version. Blocks. */
+  static String buildIn(Path home) throws IOException {
+    try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
+      return Long.toString(
+          jars.map(Path::toFile)
+              .filter(jar -> jar.getName().startsWith("rhizome-"))
+              .mapToLong(jar -> jar.length() + jar.lastModified())
+              .sum());
+    }
+  }
+
+  /** True if the process can hand itself over to the loader. Blocks. */
+  public boolean hasLoader() {
+    return obstacle() == Cause.NONE;
+  }
+
   /** The script that chooses the release to start. No upgrade replaces it. */
   public Path loader() {
     return installation.resolve("bin/loader.sh");

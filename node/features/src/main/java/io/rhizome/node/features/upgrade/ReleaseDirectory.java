@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * ID/            a release, with its digests in SHA256SUMS; it gets this name once it is whole
  * trial.N        the release to try, of which the loader has counted N starts
  * current        the release that has confirmed; without it, the installed one runs
- * failed.CAUSE   the release that the loader has given up
+ * failed.CAUSE   the release that the loader, or the release itself, has given up
  * output.N.EXIT  the end of the output of start N on trial; EXIT is its exit status, once known
  * serving        made by a release on trial while it serves, and deleted by the loader
  * loaded         made by a release on trial once it has loaded the models of the one before
@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
  *   starts.check   the release before runs; if it serves, it goes on with 4, else the loader with 1
  *   starts.4 to 7  the current release gets three more starts
  *   starts.failed  the release before runs from now on
+ * probation.*    the first hours of the current release: see {@link Probation}
  * </pre>
  *
  * <p>One {@link SwitchRecord} is written as {@code trial.0}, and from then on only renamed. So a
@@ -73,9 +74,9 @@ public final class ReleaseDirectory {
 
   /** A release that the loader has given up. */
   record Failure(SwitchRecord record, Cause cause) {
-    /** True if the links may have been at fault, so that the release gets a second trial. */
+    /** True if an outage may have been at fault, so that the release gets a second trial. */
     boolean isDoubtful() {
-      return cause == Cause.ISOLATED && !record.repeated();
+      return (cause == Cause.ISOLATED || cause == Cause.NO_PEERS) && !record.repeated();
     }
   }
 
@@ -108,11 +109,13 @@ public final class ReleaseDirectory {
     boolean overrides = false;
     for (Path file : Stream.concat(list(CURRENT).stream(), list(TRIAL).stream()).toList()) {
       String installed = Program.versionIn(installation);
+      String build = Program.buildIn(installation);
       Optional<SwitchRecord> replaced =
           read(file)
               .filter(
                   record ->
-                      !record.installed().equals(installed)
+                      (!record.installed().equals(installed)
+                              || !(record.build().isEmpty() || record.build().equals(build)))
                           && Release.compareVersions(installed, record.version()) >= 0);
       if (replaced.isPresent()) {
         log.info(
@@ -225,6 +228,67 @@ public final class ReleaseDirectory {
   /** The release that the loader is trying, or is about to. */
   Optional<SwitchRecord> trial() throws IOException {
     return first(TRIAL);
+  }
+
+  /** True if a release has yet to confirm. */
+  public boolean hasTrial() throws IOException {
+    return !list(TRIAL).isEmpty();
+  }
+
+  /** The release that has confirmed. */
+  Optional<SwitchRecord> current() throws IOException {
+    return first(CURRENT);
+  }
+
+  /** True if the release before the current one is on the disk, and reads the node's data. */
+  boolean canGoBack(Path installation) throws IOException {
+    Optional<Path> home =
+        current()
+            .map(
+                record ->
+                    record.previous().isEmpty() ? installation : path.resolve(record.previous()));
+    return home.isPresent()
+        && Files.isDirectory(home.get().resolve("lib"))
+        && isReadableBy(Program.versionIn(home.get()));
+  }
+
+  /** True if a release of this version reads the node's data. */
+  boolean isReadableBy(String version) throws IOException {
+    return new DataStamp(path.resolveSibling("")).allows(version);
+  }
+
+  /**
+   * Makes the loader start the release before the current one from now on.
+   *
+   * @param fault the failure that the node then reports; {@link Cause#NONE} for none
+   */
+  void goBack(Cause fault) throws IOException {
+    SwitchRecord record = current().orElseThrow(() -> new IOException("no release is current"));
+    Path failed = path.resolve(FAILED + fault.word());
+    if (!record.previous().isEmpty()) {
+      SwitchRecord before = record.ofPrevious(Program.versionIn(path.resolve(record.previous())));
+      try {
+        if (fault != Cause.NONE) {
+          DurableFiles.replacePrivate(failed, record.text());
+        }
+        DurableFiles.replacePrivate(path.resolve(CURRENT), before.text());
+        resetStarts();
+      } catch (IOException diskFull) {
+        abandon();
+      }
+    } else if (fault != Cause.NONE) {
+      rename(path.resolve(CURRENT), failed);
+    } else {
+      Files.delete(path.resolve(CURRENT));
+      DurableFiles.forceDirectory(path.resolve(CURRENT));
+    }
+  }
+
+  /** Gives the current release up as the loader does, which needs no space. */
+  void abandon() throws IOException {
+    Path failed = path.resolve(STARTS + "failed");
+    List<Path> counters = list(STARTS);
+    rename(counters.isEmpty() ? Files.createFile(failed) : counters.get(0), failed);
   }
 
   /** Tells the loader that the release on trial serves. */
@@ -363,7 +427,7 @@ public final class ReleaseDirectory {
     }
   }
 
-  private List<Path> list(String prefix) throws IOException {
+  List<Path> list(String prefix) throws IOException {
     if (!Files.isDirectory(path)) {
       return List.of();
     }
@@ -375,7 +439,7 @@ public final class ReleaseDirectory {
     }
   }
 
-  private static void rename(Path from, Path to) throws IOException {
+  static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.forceDirectory(to);
   }

@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
  *            and all whom it asks promise to stay  SWITCHING
  * SWITCHING  one round later                       the process ends, and the loader takes over
  * </pre>
+ *
+ * <p>An undo begins at READY, and asks no voter. A paused node stays READY, as does any outside the
+ * window.
  */
 final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
@@ -61,7 +64,7 @@ final class Switch {
   private final Program program;
   private final Digest release;
   private UpgradeDocument document;
-  private Stage stage = Stage.WAITING;
+  private Stage stage;
   private Cause cause = Cause.NONE;
   private boolean mayProceed;
   private boolean busy;
@@ -91,6 +94,8 @@ final class Switch {
     this.document = document;
     this.release = release;
     dueNanos = node.runtime().nanos();
+    readySinceNanos = dueNanos;
+    stage = document.isUndo() ? Stage.READY : Stage.WAITING;
   }
 
   Stage stage() {
@@ -129,11 +134,19 @@ final class Switch {
     if (busy || nowNanos - dueNanos < 0) {
       return;
     }
+    if (stage == Stage.READY || stage == Stage.SWITCHING) {
+      cause = findHold();
+      if (isHeld()) {
+        pause();
+        readySinceNanos = nowNanos;
+        return;
+      }
+    }
     switch (stage) {
       case WAITING, FETCHING, BLOCKED -> prepare();
       case READY -> {
         // A node that is cut off may have missed a stop, or a failure.
-        if (document.isForced() || parts.mesh().hasCurrentPolicy()) {
+        if (!needsVoter() || parts.mesh().hasCurrentPolicy()) {
           askForTurn(firstTrial);
         } else {
           obstacle = "it is not in touch with the voters";
@@ -142,6 +155,23 @@ final class Switch {
       case SWITCHING -> leave();
       default -> {}
     }
+  }
+
+  private Cause findHold() {
+    if (node.serving().isPaused()) {
+      return Cause.PAUSED;
+    }
+    return document.isWindowOpen(node.runtime().wallMillis()) ? Cause.NONE : Cause.WINDOW;
+  }
+
+  /** True if the node waits for its owner or its window, which may take days. */
+  boolean isHeld() {
+    return cause == Cause.PAUSED || cause == Cause.WINDOW;
+  }
+
+  /** False if the node may also switch while it is cut off. */
+  private boolean needsVoter() {
+    return !document.isForced() && !document.isUndo();
   }
 
   /** The stage in which the preparation ends. */
@@ -188,6 +218,9 @@ final class Switch {
         return CompletableFuture.completedFuture(
             new Prepared(
                 Stage.EXCLUDED, wanted.isTooNewFor(running) ? Cause.TOO_OLD : Cause.NEWER));
+      }
+      if (!parts.directory().isReadableBy(wanted.version())) {
+        return CompletableFuture.completedFuture(new Prepared(Stage.EXCLUDED, Cause.UNREADABLE));
       }
       if (ReleaseDirectory.has(program.running(), wanted)) {
         return CompletableFuture.completedFuture(new Prepared(Stage.DONE, Cause.NONE));
@@ -249,16 +282,20 @@ final class Switch {
 
   private CompletableFuture<Boolean> ask(boolean firstTrial) {
     Optional<Residency> unknown = parts.mesh().modelWithUnknownHolders();
-    if (unknown.isPresent() && !document.isForced()) {
+    if (unknown.isPresent() && needsVoter()) {
       obstacle = "it cannot look up the other holders of " + unknown.get().model();
       return CompletableFuture.completedFuture(false);
     }
     List<UpgradeHost> hosts = parts.mesh().hosts(document.attempt());
     UpgradeHost self =
         hosts.stream().filter(host -> host.id().equals(node.id())).findFirst().orElseThrow();
-    long absenceNanos = document.isForced() ? 0 : document.trial().toNanos();
-    Turns.Plan plan =
-        parts.turns().ask(self, hosts, firstTrial, absenceNanos, node.runtime().nanos());
+    long now = node.runtime().nanos();
+    long absenceNanos = needsVoter() ? document.trial().toNanos() : 0;
+    long lostNanos = document.isForced() ? 0 : LEASE_PERIODS * document.trial().toNanos();
+    // If the first node to try a release never returns, the release may be the cause.
+    List<UpgradeHost> counted =
+        firstTrial ? hosts : parts.turns().forgetLost(self, hosts, lostNanos, now);
+    Turns.Plan plan = parts.turns().ask(self, counted, firstTrial, absenceNanos, now);
     if (!plan.obstacle().isEmpty()) {
       obstacle = plan.obstacle();
       return CompletableFuture.completedFuture(false);
@@ -295,7 +332,7 @@ final class Switch {
    * its link afterwards holds no voter back.
    */
   private CompletableFuture<Boolean> askVoter() {
-    if (document.isForced() || parts.mesh().isVoter()) {
+    if (!needsVoter() || parts.mesh().isVoter()) {
       return CompletableFuture.completedFuture(true);
     }
     CheckContactRequest request =
@@ -323,7 +360,8 @@ final class Switch {
   private CompletableFuture<Boolean> askToStay(NodeId peer, boolean firstTrial) {
     AskToStayRequest request =
         AskToStayRequest.newBuilder()
-            .setAttempt(document.attempt())
+            // No peer promises anything for an attempt that is stopped.
+            .setAttempt(document.isUndo() ? "" : document.attempt())
             .setFirstTrial(
                 firstTrial ? document.attempt() + "/" + ReleaseDirectory.nameOf(release) : "")
             .setLeaseSeconds((int) document.trial().toSeconds() * LEASE_PERIODS)
@@ -333,55 +371,69 @@ final class Switch {
         .handle((answer, error) -> error == null && answer.getPromised());
   }
 
-  /**
-   * Checks the signature again, because its key may be revoked by now. The loader checks the files.
-   */
   private void leave() {
     try {
-      SignedManifest manifest =
-          node.models()
-              .releases()
-              .get(release)
-              .orElseThrow(() -> new IOException("the release's signer is no operator any more"));
-      if (program.obstacle() != Cause.NONE) {
+      if (!program.hasLoader()) {
         throw new IOException(program.loader() + " is gone; restart the node");
       }
-      List<Member> witnesses = parts.mesh().witnesses();
-      boolean repeated =
-          parts
-              .directory()
-              .failure()
-              .filter(
-                  failed ->
-                      failed.isDoubtful() && failed.record().attempt().equals(document.attempt()))
-              .isPresent();
-      parts
-          .directory()
-          .beginTrial(
-              new SwitchRecord(
-                  ReleaseDirectory.nameOf(release),
-                  Release.of(manifest.manifest()).version(),
-                  program.release(),
-                  program.installation().toString(),
-                  Program.versionIn(program.installation()),
-                  document.attempt(),
-                  document.trial().toSeconds(),
-                  witnesses.stream()
-                      .filter(parts.mesh()::canDial)
-                      .map(peer -> peer.state().mesh().toString())
-                      .filter(address -> address.matches("[\\w.:%\\[\\]-]+"))
-                      .toList(),
-                  witnesses.stream().map(peer -> peer.id().toString()).toList(),
-                  parts.mesh().voters().stream().map(NodeId::toString).toList(),
-                  Trial.servedModels(node.models().resident()),
-                  repeated));
+      if (document.isUndo()) {
+        parts.directory().goBack(Cause.NONE);
+      } else {
+        beginTrial();
+      }
     } catch (IOException e) {
       parts.turns().onBack();
       onFailure(e);
+      stage = document.isUndo() ? Stage.READY : stage;
       return;
     }
     busy = true;
-    log.info("switching to release {}", document.version());
+    log.info(
+        "{} release {}",
+        document.isUndo() ? "going back from" : "switching to",
+        document.version());
     parts.restart().accept(Program.START_AGAIN);
+  }
+
+  /**
+   * Checks the signature again, because its key may be revoked by now. The loader checks the files.
+   */
+  private void beginTrial() throws IOException {
+    SignedManifest manifest =
+        node.models()
+            .releases()
+            .get(release)
+            .orElseThrow(() -> new IOException("the release's signer is no operator any more"));
+    List<Member> witnesses = parts.mesh().witnesses();
+    boolean repeated =
+        parts
+            .directory()
+            .failure()
+            .filter(
+                failed ->
+                    failed.isDoubtful() && failed.record().attempt().equals(document.attempt()))
+            .isPresent();
+    parts
+        .directory()
+        .beginTrial(
+            new SwitchRecord(
+                ReleaseDirectory.nameOf(release),
+                Release.of(manifest.manifest()).version(),
+                program.release(),
+                program.installation().toString(),
+                Program.versionIn(program.installation()),
+                document.attempt(),
+                document.trial().toSeconds(),
+                witnesses.stream()
+                    .filter(parts.mesh()::canDial)
+                    .map(peer -> peer.state().mesh().toString())
+                    .filter(address -> address.matches("[\\w.:%\\[\\]-]+"))
+                    .toList(),
+                witnesses.stream().map(peer -> peer.id().toString()).toList(),
+                parts.mesh().voters().stream().map(NodeId::toString).toList(),
+                Trial.servedModels(node.models().resident()),
+                repeated,
+                Program.buildIn(program.installation()),
+                RequestFailures.failingAlready(parts.mesh().ownRequests())));
   }
 }

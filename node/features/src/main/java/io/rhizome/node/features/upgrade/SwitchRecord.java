@@ -22,7 +22,9 @@ import java.util.stream.Stream;
  * @param witnesses the ids of peers that the node reached before
  * @param voters the ids of the voters at that time
  * @param models the ids of the models that it served
- * @param repeated true if the trial before ended as {@link Cause#ISOLATED}
+ * @param repeated true if the trial before ended for lack of peers or policy
+ * @param build the {@link Program#buildIn build} of that installation; empty from release 0.5
+ * @param failing what {@link RequestFailures} found failing already; empty from release 0.5
  */
 record SwitchRecord(
     String release,
@@ -36,7 +38,28 @@ record SwitchRecord(
     List<String> witnesses,
     List<String> voters,
     List<String> models,
-    boolean repeated) {
+    boolean repeated,
+    String build,
+    List<String> failing) {
+
+  /** Returns the record that makes the release before, which has that version, the current one. */
+  SwitchRecord ofPrevious(String itsVersion) {
+    return new SwitchRecord(
+        previous,
+        itsVersion,
+        "",
+        home,
+        installed,
+        "",
+        seconds,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        false,
+        build,
+        List.of());
+  }
 
   String text() {
     return String.join(
@@ -53,6 +76,8 @@ record SwitchRecord(
         "voters=" + String.join(" ", voters),
         "models=" + String.join(" ", models),
         "repeated=" + repeated,
+        "build=" + build,
+        "failing=" + String.join(" ", failing),
         "");
   }
 
@@ -85,7 +110,9 @@ record SwitchRecord(
             words(field.apply("witnesses")),
             words(field.apply("voters")),
             words(field.apply("models")),
-            field.apply("repeated").equals("true")));
+            field.apply("repeated").equals("true"),
+            field.apply("build"),
+            words(field.apply("failing"))));
   }
 
   private static List<String> words(String text) {

@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.CheckContactRequest;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.store.Digest;
+import io.rhizome.store.Housekeeping;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * since it can tell whether the links are up.
  *
  * <p>After the loader has done that, the release before has one period to do the same. If it does
- * not either, the links were at fault, and the node tries the new release again later. If the
- * loader could not tell the state of the links, the new release gets a second trial in any case.
+ * not either, the links were at fault, and the node tries the new release again later. An outage
+ * may also end just then, so only a second such trial blames the release.
  */
 final class Trial {
   private static final Logger log = LoggerFactory.getLogger(Trial.class);
@@ -107,6 +108,7 @@ final class Trial {
       return servedNanos < periodNanos ? Outcome.OPEN : Outcome.LINKS_AT_FAULT;
     }
     if (servedNanos >= periodNanos / 10 && isInContact()) {
+      Housekeeping.attempt(() -> Probation.prepare(directory, record.release()));
       directory.confirm();
       return Outcome.CONFIRMED;
     }

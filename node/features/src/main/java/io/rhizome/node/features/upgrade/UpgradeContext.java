@@ -11,6 +11,7 @@ import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.request.serving.Serving;
 import io.rhizome.store.state.StateDirectory;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -40,4 +41,6 @@ public interface UpgradeContext extends FeatureContext {
   EventSink events();
 
   LinkProfiles links();
+
+  Serving serving();
 }

@@ -10,15 +10,20 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.request.routing.TimeWindow;
 import io.rhizome.store.Digest;
 import io.rhizome.text.Durations;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parsed resource {@code Upgrade/mesh}, with its {@link UpgradeStep}.
@@ -28,6 +33,8 @@ import java.util.TreeMap;
  * @param attempt a hash of the releases and the attempt's number; a verdict does not change it
  * @param releases the ids of the manifests, by platform
  * @param verdict "stop", "complete" or empty
+ * @param isUndo true if the upgrade is stopped, and the nodes that run its release must go back
+ * @param window the daily time in which nodes may switch; null for any time
  */
 record UpgradeDocument(
     String spec,
@@ -40,7 +47,9 @@ record UpgradeDocument(
     List<Set<String>> waves,
     Duration trial,
     Duration skipAfter,
-    String verdict) {
+    String verdict,
+    boolean isUndo,
+    @Nullable TimeWindow window) {
   static final String NAME = "mesh";
 
   /** Parses a resource. An exception means that another release wrote it. */
@@ -61,12 +70,26 @@ record UpgradeDocument(
         step.toString(),
         stored == null ? Change.ABSENT : stored.version(),
         Digest.sha256(identity.getBytes(StandardCharsets.UTF_8)).toString().substring(0, 8),
-        spec.path("release").asText(),
+        UpgradeStep.numberOf(spec.path("release").asText()),
         releases,
         WaveSites.of(resource, policy).waves(),
         Durations.parse(spec.path("trial").asText("5m")).orElseThrow(),
         Durations.parse(spec.path("skipAfter").asText("30m")).orElseThrow(),
-        step.path("verdict").asText());
+        step.path("verdict").asText(),
+        UpgradeStep.isUndo(spec, step),
+        spec.has("window") ? TimeWindow.of(spec.path("window")) : null);
+  }
+
+  /** The time for which the nodes of a wave serve with the release before the next wave begins. */
+  Duration proofTime() {
+    return trial.multipliedBy(2);
+  }
+
+  /** True if nodes may switch at this time. The way back is always open. */
+  boolean isWindowOpen(long wallMillis) {
+    return window == null
+        || isUndo
+        || window.contains(LocalTime.ofInstant(Instant.ofEpochMilli(wallMillis), ZoneOffset.UTC));
   }
 
   boolean isStopped() {

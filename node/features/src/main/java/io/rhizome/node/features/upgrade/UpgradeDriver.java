@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the {@code Upgrade} of policy, and judges a release on trial. It has no rounds without
- * either, and sleeps while no node that it sees is switching. Thread-safe; does not block.
+ * Follows the {@code Upgrade} of policy, and judges a release on trial or on probation. It has no
+ * rounds without either, and sleeps while no node that it sees is switching. Thread-safe; does not
+ * block.
  */
 final class UpgradeDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(UpgradeDriver.class);
@@ -52,9 +53,12 @@ final class UpgradeDriver implements AutoCloseable {
   private final Turns turns;
   private final RoundDriver rounds;
   private final Switch.Parts parts;
+  private final RequestFailures requests = new RequestFailures();
 
   private @Nullable Attempt attempt;
   private @Nullable Trial trial;
+  private volatile @Nullable Probation probation;
+
   private CompletableFuture<?> farFetch = CompletableFuture.completedFuture(null);
   private long farFetchDueNanos;
 
@@ -79,6 +83,9 @@ final class UpgradeDriver implements AutoCloseable {
   /** True while this node waits for its wave, or names the nodes that have gone back. */
   private volatile boolean watchesMembers;
 
+  /** The label that this node has published; null without an upgrade. */
+  private volatile @Nullable UpgradeLabel published;
+
   private volatile List<Problem> problems = List.of();
 
   /** Reads the node's files, which blocks. */
@@ -92,6 +99,7 @@ final class UpgradeDriver implements AutoCloseable {
     directory = new ReleaseDirectory(node.statePath(ReleaseDirectory.NAME));
     file = new UpgradeFile(node.state());
     trial = findTrial();
+    probation = trial == null ? findProbation() : null;
     startNoted = program == null || !Files.isDirectory(directory.path());
     abandoned = directory.abandoned().filter(record -> !runs(record.release())).orElse(null);
     turns = new Turns(file.promises(node.runtime().nanos()), trial != null);
@@ -121,6 +129,12 @@ final class UpgradeDriver implements AutoCloseable {
             record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
         .map(record -> new Trial(node, mesh, directory, record, true))
         .orElse(null);
+  }
+
+  private @Nullable Probation findProbation() throws IOException {
+    return program == null || program.release().isEmpty()
+        ? null
+        : Probation.find(directory, program.release(), Probation.bootId()).orElse(null);
   }
 
   private boolean runs(String release) {
@@ -183,6 +197,16 @@ final class UpgradeDriver implements AutoCloseable {
     return problems;
   }
 
+  Optional<UpgradeLabel> label() {
+    return Optional.ofNullable(published);
+  }
+
+  /** The crashes of a release that is on probation. */
+  int crashes() {
+    Probation open = probation;
+    return open == null ? 0 : open.crashes();
+  }
+
   boolean hasCurrentPolicy() {
     return mesh.hasCurrentPolicy();
   }
@@ -199,7 +223,7 @@ final class UpgradeDriver implements AutoCloseable {
           long version = node.policy().snapshot().version();
           readPolicy();
           boolean atLeaf = node.members().far().mayExist();
-          return UpgradeReports.status(attempt, mesh, atLeaf, node.runtime().nanos())
+          return UpgradeReports.status(attempt, mesh, atLeaf)
               .setPolicyVersion(version)
               .setAtLeaf(atLeaf)
               .build();
@@ -230,6 +254,9 @@ final class UpgradeDriver implements AutoCloseable {
   }
 
   private void runRound() {
+    if (!started) {
+      return;
+    }
     due = false;
     long now = node.runtime().nanos();
     readPolicy();
@@ -242,6 +269,11 @@ final class UpgradeDriver implements AutoCloseable {
         return;
       }
       judgeTrial(now);
+      if (judgeProbation(now)) {
+        started = false;
+        parts.restart().accept(Program.START_AGAIN);
+        return;
+      }
       if (current != null && trial == null && current.label().stage() == Stage.UNKNOWN) {
         assess(current);
       }
@@ -250,7 +282,8 @@ final class UpgradeDriver implements AutoCloseable {
       due = true;
     }
     if (current != null) {
-      current.runRound(serves.getAsBoolean() && labelFits, now);
+      current.updateProof(probation, now);
+      current.runRound(serves.getAsBoolean() && labelFits, now, node.runtime().wallMillis());
       fetchFromLeaves(current, now);
     }
     publish();
@@ -289,7 +322,8 @@ final class UpgradeDriver implements AutoCloseable {
     Attempt before = attempt;
     if (before != null
         && document != null
-        && before.document().attempt().equals(document.attempt())) {
+        && before.document().attempt().equals(document.attempt())
+        && before.document().isUndo() == document.isUndo()) {
       before.revise(document);
       return;
     }
@@ -332,6 +366,7 @@ final class UpgradeDriver implements AutoCloseable {
     } else if (outcome == Trial.Outcome.CONFIRMED) {
       log.info("release {} is confirmed", version);
       abandoned = null;
+      probation = findProbation();
       record("node-upgraded", "runs release " + version, open.record);
       deleteOldReleases();
     }
@@ -339,6 +374,64 @@ final class UpgradeDriver implements AutoCloseable {
     turns.onBack();
     if (attempt != null) {
       attempt.settle(Stage.UNKNOWN, Cause.NONE);
+    }
+  }
+
+  /** Gives up a confirmed release that crashes or fails requests. Returns true if it did. */
+  private boolean judgeProbation(long nowNanos) throws IOException {
+    Probation open = probation;
+    if (open == null || program == null) {
+      return false;
+    }
+    if (serves.getAsBoolean()) {
+      open.onServing(nowNanos);
+    }
+    boolean crashes = open.crashes() >= Probation.MAX_CRASHES;
+    if (!crashes && !requests.check(mesh.ownRequests(), open.record)) {
+      probation = open.isOver() ? null : open;
+      return false;
+    }
+    Cause fault = crashes ? Cause.EXITS : Cause.REQUESTS;
+    Attempt current = attempt;
+    // The node's wave must not count this node as a proof, even if it cannot go back.
+    if (current != null && current.label().stage().runsRelease()) {
+      current.settle(Stage.FAILED, fault);
+    }
+    if (!program.hasLoader() || !directory.canGoBack(program.installation())) {
+      log.error("{}, but {}", fault.text, Cause.NO_WAY_BACK.text);
+      open.onStop();
+      probation = null;
+      return false;
+    }
+    log.error("going back from release {}: {}", open.record.version(), fault.text);
+    if (current == null) {
+      directory.abandon(); // This is reported without an Upgrade too.
+    } else {
+      directory.goBack(fault);
+    }
+    return true;
+  }
+
+  /**
+   * Finds this node's stage in an undo. A node that is rid of the release is waiting, as one of 0.5
+   * is.
+   */
+  private void assessUndo(Attempt current, Program own, Digest release, Stage stored)
+      throws IOException {
+    if (!runs(ReleaseDirectory.nameOf(release))) {
+      // The release before may be another build of the same version.
+      boolean installed =
+          stored != Stage.SWITCHING
+              && stored != Stage.WAITING
+              && Program.versionIn(own.running()).equals(current.document().version());
+      current.settle(
+          installed ? Stage.DONE : Stage.WAITING, installed ? Cause.NO_WAY_BACK : Cause.NONE);
+    } else if (!node.config().allowUpgrades()) {
+      current.settle(Stage.DONE, Cause.NOT_ALLOWED);
+    } else if (!directory.canGoBack(own.installation())) {
+      current.settle(Stage.DONE, Cause.NO_WAY_BACK);
+    } else {
+      current.begin(new Switch(parts, own, current.document(), release));
     }
   }
 
@@ -353,7 +446,9 @@ final class UpgradeDriver implements AutoCloseable {
             .filter(
                 failed ->
                     failed.record().attempt().equals(document.attempt()) && !failed.isDoubtful());
-    if (release != null && runs(ReleaseDirectory.nameOf(release))) {
+    if (document.isUndo() && program != null && release != null) {
+      assessUndo(current, program, release, stored.stage());
+    } else if (release != null && runs(ReleaseDirectory.nameOf(release))) {
       current.settle(Stage.DONE, Cause.NONE);
     } else if (failure.isPresent()) {
       current.settle(Stage.FAILED, failure.get().cause());
@@ -381,7 +476,7 @@ final class UpgradeDriver implements AutoCloseable {
     int order = Release.compareVersions(Program.versionIn(own.running()), wanted);
     return stored.cause() == Cause.NEWER
         ? order > 0
-        : stored.stage() == Stage.DONE && order == 0 && !directory.overrides(own.installation());
+        : stored.stage().runsRelease() && order == 0 && !directory.overrides(own.installation());
   }
 
   /** Puts the loader's evidence into the log, which an operator can read from afar. */
@@ -449,6 +544,7 @@ final class UpgradeDriver implements AutoCloseable {
   private void publish() {
     long now = node.runtime().nanos();
     Attempt current = attempt;
+    published = current == null ? null : current.label();
     runningAttempt = current != null && current.isRunning() ? current.document().attempt() : "";
     if (current != null || node.policy().snapshot().version() > 0) {
       String label = current == null ? "" : current.label().text();
@@ -472,12 +568,16 @@ final class UpgradeDriver implements AutoCloseable {
   @Override
   public void close() {
     rounds.close();
+    Probation open = probation;
+    if (open != null) {
+      open.onStop();
+    }
   }
 
   private final class UpgradeRounds implements RoundDriver.Rounds {
     @Override
     public boolean hasWork() {
-      return started && (due || active || following);
+      return started && (due || active || following || probation != null);
     }
 
     @Override

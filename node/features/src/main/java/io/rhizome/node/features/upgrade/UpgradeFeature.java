@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -57,6 +61,26 @@ public final class UpgradeFeature implements Feature {
   @Override
   public void addRoutes(RestRoutes routes) {
     UpgradeEndpoint.add(routes, driver::status);
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    for (Stage stage : Stage.values()) {
+      Gauge.builder(
+              "rhizome.upgrade.stage",
+              () -> driver.label().filter(label -> label.stage() == stage).isPresent() ? 1 : 0)
+          .description("1 for this node's stage in the upgrade; all are 0 without one")
+          .tags("stage", stage.name().toLowerCase(Locale.ROOT))
+          .register(registry);
+    }
+    Gauge.builder(
+            "rhizome.upgrade.failed",
+            () -> driver.label().filter(label -> label.progress().halted()).isPresent() ? 1 : 0)
+        .description("1 if the upgrade has stopped, because any node went back")
+        .register(registry);
+    Gauge.builder("rhizome.upgrade.crashes", driver::crashes)
+        .description("Crashes of a release that is in its first six hours here")
+        .register(registry);
   }
 
   @Override

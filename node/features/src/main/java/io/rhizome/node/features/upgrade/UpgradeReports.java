@@ -4,6 +4,7 @@ package io.rhizome.node.features.upgrade;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.scheduler.upgrade.UpgradeHost;
@@ -24,12 +25,12 @@ final class UpgradeReports {
   private static final String RETRY =
       "run `rhizome upgrade PACKAGE` with a mended release, or `rhizome upgrade resume` to try this one again";
 
-  private static final String GIVE_UP = "to give up, run `rhizome policy rm Upgrade/mesh`";
+  private static final String GIVE_UP =
+      "to give up, run `rhizome upgrade undo`, or `rhizome policy rm Upgrade/mesh` if upgraded nodes should keep the release";
 
   private UpgradeReports() {}
 
-  static UpgradeStatus.Builder status(
-      @Nullable Attempt attempt, MeshSurvey mesh, boolean atLeaf, long nowNanos) {
+  static UpgradeStatus.Builder status(@Nullable Attempt attempt, MeshSurvey mesh, boolean atLeaf) {
     if (attempt == null) {
       return UpgradeStatus.newBuilder().setPhase("NONE");
     }
@@ -45,7 +46,7 @@ final class UpgradeReports {
     UpgradeStatus.Builder status =
         UpgradeStatus.newBuilder()
             .setPhase(phase(attempt, hosts))
-            .setVersion(document.version())
+            .setVersion(document.version() + (document.isUndo() ? UpgradeStep.UNDO : ""))
             .setWave(waves.number(attempt.wave(), hasRest))
             .setWaves(waves.number(waves.last(), hasRest))
             .setSpec(document.spec())
@@ -53,14 +54,18 @@ final class UpgradeReports {
             .setStep(document.step())
             .setStepVersion(document.stepRevision());
     if (attempt.isRunning() && attempt.wave() < waves.last()) {
-      waves.obstacle(attempt.wave(), hosts, nowNanos).ifPresent(status::setWaitingFor);
+      waves.obstacle(attempt.wave(), hosts, attempt.openNanos()).ifPresent(status::setWaitingFor);
     }
-    boolean firstTrial = attempt.label().progress().proven() == 0 && !document.isForced();
+    boolean firstTrial =
+        attempt.label().progress().proven() == 0 && !document.isForced() && !document.isUndo();
     int explained = 0;
     for (MeshSurvey.Described node : nodes) {
       UpgradeHost host = node.host();
       boolean waits =
-          host.stage() == Stage.READY && attempt.isRunning() && explained++ < MAX_EXPLAINED;
+          host.stage() == Stage.READY
+              && node.detail().isEmpty()
+              && (attempt.isRunning() || document.isUndo())
+              && explained++ < MAX_EXPLAINED;
       status.addNodes(
           UpgradeNodeInfo.newBuilder()
               .setName(host.name())
@@ -68,15 +73,23 @@ final class UpgradeReports {
               .setWave(waves.number(waves.of(host.site()), hasRest))
               .setPresent(host.present())
               .setStage(host.stage().name())
-              .setDetail(waits ? obstacle(host, hosts, firstTrial, document) : node.detail()));
+              .setDetail(
+                  waits ? obstacle(host, hosts, firstTrial, document) : detail(node, document)));
     }
     return status;
+  }
+
+  private static String detail(MeshSurvey.Described node, UpgradeDocument document) {
+    boolean silent = node.host().present() && node.host().stage() == Stage.UNKNOWN;
+    return silent && document.window() != null
+        ? "if it runs release 0.5, it follows only an upgrade without a window"
+        : node.detail();
   }
 
   private static String obstacle(
       UpgradeHost host, List<UpgradeHost> hosts, boolean firstTrial, UpgradeDocument document) {
     String obstacle = Turns.plan(host, hosts, firstTrial).obstacle();
-    return obstacle.isEmpty() && !document.isForced()
+    return obstacle.isEmpty() && !document.isForced() && !document.isUndo()
         ? Turns.absentSharer(host, hosts).orElse("")
         : obstacle;
   }
@@ -108,8 +121,8 @@ final class UpgradeReports {
   /** For a node that has gone back after its upgrade was removed from policy. */
   static Problem abandoned(SwitchRecord release) {
     return ProblemKind.UPGRADE_FAILED.ofThisNode(
-        "the node has gone back from release %s: %s"
-            .formatted(release.version(), Cause.RESTARTS.text),
+        "the node has gone back from release %s, which failed after it had confirmed"
+            .formatted(release.version()),
         "run `rhizome upgrade PACKAGE`, with a mended release or to try this one again");
   }
 
@@ -136,7 +149,7 @@ final class UpgradeReports {
                         : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
         .ifPresent(problems::add);
     if (leads && attempt.isRunning()) {
-      overdueWave(attempt, mesh, title, nowNanos).ifPresent(problems::add);
+      overdueWave(attempt, mesh, title, attempt.openNanos()).ifPresent(problems::add);
     }
     return problems;
   }
@@ -163,7 +176,7 @@ final class UpgradeReports {
                 title,
                 name,
                 failed.size() > 1 ? " and %d more".formatted(failed.size() - 1) : "",
-                failed.get(0).detail()),
+                failed.get(0).detail().isEmpty() ? "its log says why" : failed.get(0).detail()),
         "read `rhizome node logs --on %s`; then %s%s"
             .formatted(name, RETRY, lasts ? "" : "; " + GIVE_UP));
   }
@@ -171,7 +184,10 @@ final class UpgradeReports {
   private static Optional<Problem> overdueWave(
       Attempt attempt, MeshSurvey mesh, String title, long nowNanos) {
     Waves waves = attempt.waves();
-    return attempt.wave() < waves.last() && waves.isOverdue(attempt.wave(), nowNanos)
+    return attempt.wave() < waves.last()
+            && waves.isOverdue(attempt.wave(), nowNanos)
+            && mesh.hosts(attempt.document().attempt()).stream()
+                .noneMatch(host -> host.present() && host.stage() == Stage.PROVING)
         ? waves
             .obstacle(attempt.wave(), mesh.hosts(attempt.document().attempt()), nowNanos)
             .map(

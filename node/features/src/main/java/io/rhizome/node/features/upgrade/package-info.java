@@ -9,7 +9,8 @@
  *
  * <p>The old release: {@code UpgradeDriver} -> {@code Switch} -> {@code Releases}, {@code
  * ReleaseDirectory} and {@code Turns}. The command line's {@code Loader} then starts {@code
- * bin/loader.sh}. The new release: {@code UpgradeDriver} -> {@code Trial}.
+ * bin/loader.sh}. The new release: {@code UpgradeDriver} -> {@code Trial}, and then {@code
+ * Probation} and {@code RequestFailures}.
  *
  * <p>Each node tells its stage and the progress that it knows in one label, {@code UpgradeLabel}.
  * The label, the files of {@code ReleaseDirectory} and the exit statuses of {@code Program} are

@@ -18,12 +18,16 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.v1.LogPosition;
 import io.rhizome.v1.ReadLogRequest;
 import io.rhizome.v1.ReadLogResponse;
+import io.rhizome.v1.RestartRequest;
 import io.rhizome.v1.RunChecksRequest;
 import io.rhizome.v1.SupportServiceGrpc;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,8 +37,14 @@ class SupportServiceTest {
   private static final ReadLogRequest FOLLOW = ReadLogRequest.newBuilder().setFollow(true).build();
 
   private final NodeLog log = new NodeLog(InstantSource.system(), "1", CrashFile.ofProcess(0));
+  private final AtomicBoolean paused = new AtomicBoolean();
+  private final AtomicInteger restarts = new AtomicInteger();
   private final SupportService service =
-      new SupportService(new OwnProcess(log, null, null), NodeRuntime.system(), Runnable::run);
+      new SupportService(
+          new OwnProcess(log, null, null, Optional::empty),
+          NodeRuntime.system(),
+          Runnable::run,
+          new SupportService.Restartable("own", paused::get, restarts::incrementAndGet));
   private final String name = InProcessServerBuilder.generateName();
   private final Server server =
       InProcessServerBuilder.forName(name).directExecutor().addService(service).build().start();
@@ -142,5 +152,20 @@ class SupportServiceTest {
                 SupportServiceGrpc.newBlockingStub(channel)
                     .runChecks(RunChecksRequest.getDefaultInstance()))
         .hasMessageContaining("run `rhizome doctor` on its machine");
+  }
+
+  private void restart(String id) {
+    var unused =
+        SupportServiceGrpc.newBlockingStub(channel)
+            .restart(RestartRequest.newBuilder().setNodeId(id).build());
+  }
+
+  @Test
+  void restartsOnlyTheNamedNodeAndNoPausedOne() {
+    restart("own");
+    assertThatThrownBy(() -> restart("other")).hasMessageContaining("'node_id'");
+    paused.set(true);
+    assertThatThrownBy(() -> restart("own")).hasMessageContaining("node resume");
+    assertThat(restarts).hasValue(1);
   }
 }

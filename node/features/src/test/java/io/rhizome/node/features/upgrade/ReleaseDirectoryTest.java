@@ -2,6 +2,7 @@
 package io.rhizome.node.features.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.rhizome.gossip.Residency;
@@ -97,7 +98,9 @@ final class ReleaseDirectoryTest {
             List.of(),
             List.of(),
             List.of(MODEL.toString()),
-            false));
+            false,
+            Program.buildIn(installed),
+            List.of()));
     return name;
   }
 
@@ -223,6 +226,7 @@ final class ReleaseDirectoryTest {
 
     assertThat(awaitEnd(process)).containsExactly("0.6.0", "installed up a b");
     assertThat(cause()).isEqualTo(Cause.NO_PEERS);
+    assertThat(directory.failure().orElseThrow().isDoubtful()).isTrue();
   }
 
   @Test
@@ -389,5 +393,70 @@ final class ReleaseDirectoryTest {
 
     assertThat(directory.path().toFile().list())
         .containsExactlyInAnyOrder("current", "starts.0", before, current);
+  }
+
+  @Test
+  void anotherBuildOfTheSameVersionTakesOverOnceItIsInstalled() throws Exception {
+    makeCurrent("0.5.0", "");
+    assertThat(directory.overrides(installed)).isTrue();
+
+    Files.writeString(installed.resolve("lib/rhizome-node-cli-0.5.0.jar"), "another build");
+
+    assertThat(directory.overrides(installed)).isFalse();
+  }
+
+  @Test
+  void aConfirmedReleaseGivesWayToTheOneBefore() throws Exception {
+    String before = makeCurrent("0.6.0", "");
+    Files.createFile(
+        Files.createDirectory(directory.path().resolve(before + "/lib"))
+            .resolve("rhizome-node-cli-0.6.0.jar"));
+    makeCurrent("0.7.0", before);
+
+    directory.goBack(Cause.NONE);
+    assertThat(start(1)).containsExactly("0.6.0");
+    assertThat(directory.failure()).isEmpty();
+
+    directory.goBack(Cause.REQUESTS);
+    assertThat(start(1)).containsExactly("installed up a b");
+    assertThat(cause()).isEqualTo(Cause.REQUESTS);
+  }
+
+  @Test
+  void noReleaseGetsDataThatItCannotRead() throws Exception {
+    makeCurrent("0.7.0", "");
+    DataStamp stamp = new DataStamp(directory.path().resolveSibling(""));
+    stamp.claim("0.6.0", "0.5.0");
+    assertThat(directory.canGoBack(installed)).isTrue();
+
+    stamp.claim("0.8.0", "0.7.0");
+    stamp.claim("0.7.0-rc1", "0.5.0");
+
+    assertThat(directory.canGoBack(installed)).isFalse();
+    assertThatThrownBy(() -> stamp.claim("0.6.0", "0.5.0"))
+        .hasMessageContaining("needs release 0.7.0 or newer, and this is 0.6.0");
+  }
+
+  private Probation serve(String release, String boot) throws IOException {
+    Probation probation = Probation.find(directory, release, boot).orElseThrow();
+    probation.onServing(0);
+    return probation;
+  }
+
+  @Test
+  void crashesCountForSomeHoursOfServiceButStopsAndLossesOfPowerDoNot() throws Exception {
+    String release = makeCurrent("0.6.0", "");
+    Probation.prepare(directory, release);
+
+    serve(release, "a").onStop();
+    assertThat(serve(release, "a").crashes()).isZero();
+    assertThat(serve(release, "b").crashes()).isZero();
+    assertThat(serve(release, "b").crashes()).isOne();
+    serve(release, "b").onServing(Probation.LENGTH.toNanos() / 2);
+    Probation last = serve(release, "b");
+    assertThat(last.crashes()).isEqualTo(3);
+
+    last.onServing(Probation.LENGTH.toNanos() / 2);
+    assertThat(Probation.find(directory, release, "b")).isEmpty();
   }
 }

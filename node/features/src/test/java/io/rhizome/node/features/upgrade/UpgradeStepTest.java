@@ -12,6 +12,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class UpgradeStepTest {
@@ -60,5 +61,26 @@ final class UpgradeStepTest {
     assertThat(parse(upgrade).isStopped()).isTrue();
     assertThat(parse(upgrade, resume).isStopped()).isFalse();
     assertThat(parse(upgrade, resume).attempt()).isNotEqualTo(parse(upgrade).attempt());
+  }
+
+  @Test
+  void aWindowRepeatsEachDay() throws PolicyException {
+    UpgradeDocument document = parse(upgrade("window: {start: '23:00', duration: 2h}"));
+
+    assertThat(Stream.of(22, 23, 24, 25, 47).map(hour -> document.isWindowOpen(hour * 3_600_000L)))
+        .containsExactly(false, true, true, false, true);
+  }
+
+  @Test
+  void aStopAfterAResumeIsNoUndo() throws PolicyException {
+    Resource undone =
+        resource("Upgrade", upgrade("verdict: stop").body().replace("0.6.0", "0.6.0-undo"));
+    Resource stop =
+        resource("UpgradeStep", UpgradeStep.inForce(undone, null).put("attempt", 2).toString());
+
+    assertThat(parse(undone).isUndo()).isTrue();
+    assertThat(parse(undone).version()).isEqualTo("0.6.0");
+    assertThat(parse(undone, stop).isUndo()).isFalse();
+    assertThat(parse(upgrade("verdict: stop")).isUndo()).isFalse();
   }
 }

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.upgrade;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.PlannedChange;
+import io.rhizome.node.core.resources.ResourceDocument;
+import io.rhizome.node.core.resources.UpgradeStep;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome upgrade undo}: takes the upgraded nodes back. */
+@Command(
+    name = "undo",
+    description =
+        "Stop the upgrade, and take each upgraded node back to the release before, which is on its disk. Nodes take turns.")
+final class UndoCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  @Option(names = "--no-wait", description = "End once the nodes have been told.")
+  boolean noWait;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    long version;
+    try (PolicyView view = policy.openExcerpt()) {
+      Resource current =
+          view.find(UpgradeStepCommand.UPGRADE)
+              .orElseThrow(
+                  () ->
+                      new ConfigException(
+                          "policy has no Upgrade to undo; go back with `rhizome upgrade OLDER --downgrade-from VERSION`"));
+      ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
+      version = view.snapshot().version();
+      if (!UpgradeStep.isUndo(
+          fields, UpgradeStep.inForce(current, view.find(UpgradeStep.KEY).orElse(null)))) {
+        UpgradeStepCommand.asNewAttempt(fields, view)
+            .put(
+                "release", UpgradeStep.numberOf(fields.path("release").asText()) + UpgradeStep.UNDO)
+            .put("verdict", "stop");
+        ResourceDocument undo = UpgradeStepCommand.document(UpgradeStepCommand.UPGRADE, fields);
+        version = view.propose(List.of(PlannedChange.of(undo, view.snapshot()).change()));
+      }
+    }
+    UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
+    return noWait ? watch.show() : watch.followUndo(version);
+  }
+}
