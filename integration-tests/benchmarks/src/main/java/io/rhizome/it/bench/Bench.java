@@ -12,6 +12,7 @@ import io.rhizome.it.bench.jobs.JobsBench;
 import io.rhizome.it.bench.policy.PolicyBench;
 import io.rhizome.it.bench.research.ResearchBench;
 import io.rhizome.it.bench.routing.RoutingBench;
+import io.rhizome.it.bench.serve.PoolBench;
 import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.sources.SourcesBench;
 import io.rhizome.it.bench.storm.SoakBench;
@@ -88,6 +89,7 @@ public final class Bench {
         new SourcesBench(scale),
         new TelemetryBench(scale),
         new ServeBench(scale),
+        new PoolBench(scale),
         new FleetBench(scale),
         new UpkeepBench(scale),
         new HouseholdBench(scale),

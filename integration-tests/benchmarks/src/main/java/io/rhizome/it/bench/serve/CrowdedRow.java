@@ -2,7 +2,7 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.MemoryLimit;
+import io.rhizome.it.bench.ControlGroup;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -65,12 +65,12 @@ final class CrowdedRow implements ServeRow {
 
   @Override
   public Optional<String> skipReason() {
-    return MemoryLimit.missing();
+    return ControlGroup.missing();
   }
 
   @Override
   public ServeMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
-    return ServeMesh.start(checkout, Optional.of(MemoryLimit.of(MEMORY_BYTES)));
+    return ServeMesh.start(checkout, Optional.of(ControlGroup.ofMemory(MEMORY_BYTES)));
   }
 
   @Override

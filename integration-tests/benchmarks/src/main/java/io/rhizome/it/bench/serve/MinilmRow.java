@@ -24,7 +24,7 @@ import java.util.Optional;
 
 /** Measures the accuracy of a text model pulled from the hub. */
 final class MinilmRow implements ServeRow {
-  private static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
+  static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
   private static final int HTTP_OK = 200;
   private static final int TEXTS_A_REQUEST = 8;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);

@@ -71,7 +71,8 @@ final class RaceRequest {
     }
   }
 
-  private byte[] sendOnce() throws IOException {
+  /** Returns the body of one answer, on a new connection. */
+  byte[] sendOnce() throws IOException {
     try (Socket socket = connect()) {
       socket.getOutputStream().write(bytes);
       return readAnswer(new BufferedInputStream(socket.getInputStream()));

@@ -6,8 +6,8 @@ import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PublicPortClient;
+import io.rhizome.it.bench.ControlGroup;
 import io.rhizome.it.bench.LoadClient;
-import io.rhizome.it.bench.MemoryLimit;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListModelsRequest;
@@ -25,20 +25,20 @@ final class ServeMesh implements MeshRow.Workload {
   private final LoadClient load;
   private boolean hasDigits;
 
-  private ServeMesh(LocalMesh mesh, Optional<MemoryLimit> limit)
+  private ServeMesh(LocalMesh mesh, Optional<ControlGroup> limit)
       throws IOException, InterruptedException {
     this.mesh = mesh;
     limit.ifPresent(mesh::own);
     load =
         mesh.own(
             new LoadClient(mesh.node(1).apiPort(), Runtime.getRuntime().availableProcessors()));
-    mesh.node(1).runWithin(limit.map(MemoryLimit::command).orElse(List.of()));
+    mesh.node(1).runWithin(limit.map(ControlGroup::command).orElse(List.of()));
     mesh.startAll();
     mesh.node(1).runWithin(List.of()); // Commands take no memory of the node's.
   }
 
   /** Starts the node. The mesh takes ownership of the optional memory limit. */
-  static ServeMesh start(Checkout checkout, Optional<MemoryLimit> limit)
+  static ServeMesh start(Checkout checkout, Optional<ControlGroup> limit)
       throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, 1);
     return mesh.setUp(() -> new ServeMesh(mesh, limit));

@@ -7,8 +7,8 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.SteadyLoad;
+import io.rhizome.it.bench.ControlGroup;
 import io.rhizome.it.bench.Installation.Version;
-import io.rhizome.it.bench.MemoryLimit;
 import io.rhizome.it.bench.stream.ChatLoads;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,7 +29,7 @@ final class CappedNodeIT {
 
   @Test
   void servesAModelAndAnEngineInLittleMemoryWithoutAFailure() throws Exception {
-    MemoryLimit.missing().ifPresent(Assumptions::abort);
+    ControlGroup.missing().ifPresent(Assumptions::abort);
     try (IdleMeshes meshes = new IdleMeshes(Checkout.find())) {
       setUp(meshes);
       assertNoFailure(meshes);
@@ -37,7 +37,7 @@ final class CappedNodeIT {
   }
 
   private static void setUp(IdleMeshes meshes) throws IOException, InterruptedException {
-    MemoryLimit limit = MemoryLimit.of(LIMIT_MIB << 20);
+    ControlGroup limit = ControlGroup.ofMemory(LIMIT_MIB << 20);
     meshes.onClose(limit::close);
     LocalMesh mesh = meshes.install(Version.BUILD, 1);
     meshes.installation(Version.BUILD).evictClassArchive();
