@@ -5,6 +5,7 @@ import io.rhizome.simulator.invariants.EndedRequest;
 import io.rhizome.storm.models.Inference;
 import io.rhizome.storm.models.LinearModel;
 import io.rhizome.storm.models.LoadedVersions;
+import io.rhizome.storm.models.SharedModel;
 import io.rhizome.storm.models.Zone;
 import io.rhizome.storm.stage.Reach;
 import io.rhizome.storm.stage.Stage;
@@ -127,6 +128,9 @@ final class RequestJudge {
       if (!request.succeeded()) {
         return false;
       }
+      if (request.model().equals(SharedModel.NAME)) {
+        return !request.hasItsRows();
+      }
       List<LinearModel> known = Objects.requireNonNull(versions.get(request.model()));
       int version = request.version();
       return version < 1
@@ -164,6 +168,9 @@ final class RequestJudge {
 
   private void recordAnswer(Inference request, Reach reach) {
     entries.putIfAbsent(request.entry(), world.now());
+    if (request.holder().contains(",")) {
+      world.reached("several holders share a request");
+    }
     for (MeshNode node : stage.mesh().nodes()) {
       if (node.name().equals(request.holder())) {
         holdersOf(request.model())

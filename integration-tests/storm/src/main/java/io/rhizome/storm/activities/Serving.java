@@ -6,6 +6,7 @@ import io.rhizome.storm.models.LinearModel;
 import io.rhizome.storm.models.LoadedVersions;
 import io.rhizome.storm.models.LoneModel;
 import io.rhizome.storm.models.PlainModel;
+import io.rhizome.storm.models.SharedModel;
 import io.rhizome.storm.models.Zone;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Stage;
@@ -22,10 +23,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends requests to all nodes, for four models: one is pinned at two nodes, one at a single node,
- * one is placed and gets an {@link Upgrade}, and one is placed within a {@link Zone}. {@link
- * RequestJudge} checks each request. In the end every node answers, and each placed model has the
- * wanted copies.
+ * Sends requests to all nodes, for five models: one is pinned at two nodes, one is shared by them,
+ * one is at a single node, one is placed and gets an {@link Upgrade}, and one is placed within a
+ * {@link Zone}. {@link RequestJudge} checks each request. In the end every node answers, and each
+ * placed model has the wanted copies.
  */
 public final class Serving implements Activity {
   private static final LinearModel RESIDENT = new LinearModel(Zone.PREFIX + "placed", 3, 0);
@@ -37,6 +38,7 @@ public final class Serving implements Activity {
       List.of(
           PlainModel.MODEL.name(),
           LoneModel.MODEL.name(),
+          SharedModel.NAME,
           RESIDENT.name(),
           Upgrade.OLD.name(),
           Upgrade.OLD.name());
@@ -71,6 +73,7 @@ public final class Serving implements Activity {
   public void setUp() throws IOException {
     Zone.apply(stage);
     PlainModel.provide(stage);
+    SharedModel.provide(stage);
     List<MeshNode> lasting = PlainModel.holders(stage);
     LoneModel.MODEL.pushAsOnlyCopy(stage, LoneModel.holder(stage));
     place(Upgrade.OLD, lasting.get(0));
@@ -79,6 +82,7 @@ public final class Serving implements Activity {
       world.violation("placement makes the wanted copies", findWrongCopies().toString());
     }
     lasting.forEach(node -> judge.addPinnedHolder(PlainModel.MODEL.name(), node));
+    lasting.forEach(node -> judge.addPinnedHolder(SharedModel.NAME, node));
     judge.addPinnedHolder(LoneModel.MODEL.name(), LoneModel.holder(stage));
     stage.members().forEach(judge::addEntry);
   }

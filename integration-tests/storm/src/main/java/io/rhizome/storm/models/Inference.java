@@ -15,7 +15,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One request to a {@link LinearModel}, with its outcome. No two requests have the same input.
+ * One request to a {@link LinearModel} or the {@link SharedModel}, with its outcome. No two
+ * requests have the same input.
  *
  * @param answer has the status 0 if the connection or the command failed
  */
@@ -32,14 +33,19 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
     String url = mesh.url(entry, "/v2/models/" + model + "/infer");
     long x = input(start);
     return new Inference(
-        entry, model, x, start, mesh.http().post(url, mesh.key("client"), body(x), CLIENT_LIMIT));
+        entry,
+        model,
+        x,
+        start,
+        mesh.http().post(url, mesh.key("client"), body(model, x), CLIENT_LIMIT));
   }
 
   /** Sends a request over gRPC, with {@code rhizome infer}. */
   public static Inference overGrpc(Stage stage, MeshNode entry, String model) throws IOException {
     Duration start = stage.world().now();
     long x = input(start);
-    Path file = Files.writeString(stage.world().directory().resolve("request.json"), body(x));
+    Path file =
+        Files.writeString(stage.world().directory().resolve("request.json"), body(model, x));
     Program infer =
         stage
             .mesh()
@@ -67,7 +73,10 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
     return (start.toNanos() / 1_000 * 0x9E3779B97L) & ((1L << 36) - 1);
   }
 
-  private static String body(long x) {
+  private static String body(String model, long x) {
+    if (model.equals(SharedModel.NAME)) {
+      return SharedModel.body(x);
+    }
     return "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"INT64\",\"shape\":[2],\"data\":[%d,1]}]}"
         .formatted(x);
   }
@@ -85,6 +94,17 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
             .at("/outputs/0/data")
             .toString()
             .equals("[" + expected.factor() * x + "," + expected.factor() + "]");
+  }
+
+  /** Whether a request to the {@link SharedModel} got all its rows back, in their order. */
+  public boolean hasItsRows() {
+    return answer
+        .json()
+        .at("/outputs/0/data")
+        .valueStream()
+        .map(JsonNode::asInt)
+        .toList()
+        .equals(SharedModel.pixels(x));
   }
 
   /** The version that the answer names. */

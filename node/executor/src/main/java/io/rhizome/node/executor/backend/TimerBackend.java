@@ -25,12 +25,13 @@ import java.util.concurrent.locks.LockSupport;
  *   <li>{@code jitter}: the relative variation in either direction, 0 to 1; default 0.
  *   <li>{@code seed}: the integer seed of the jitter; default 0.
  *   <li>{@code scale_input}: an FP32 input whose first value scales each request's time; optional.
+ *   <li>{@code echo}: true to return the first input, so that a wrong answer shows; default false.
  * </ul>
  */
 public final class TimerBackend implements Backend {
   /** The names of the parameters. */
   public static final List<String> PARAMETERS =
-      List.of("service_millis", "jitter", "seed", "scale_input");
+      List.of("service_millis", "jitter", "seed", "scale_input", "echo");
 
   private static final double MAX_MILLIS = 600_000;
 
@@ -48,7 +49,7 @@ public final class TimerBackend implements Backend {
     }
     double millis = number(manifest, "service_millis", MAX_MILLIS);
     double jitter = number(manifest, "jitter", 1);
-    return new Timer(manifest.outputs(), millis, jitter, seed(manifest), scaleInput(manifest));
+    return new Timer(manifest, millis, jitter, seed(manifest), scaleInput(manifest));
   }
 
   /** Returns the index of the input that scales the time, or -1. */
@@ -102,9 +103,11 @@ public final class TimerBackend implements Backend {
     private final double jitter;
     private final SplittableRandom random;
     private final int scaleInput;
+    private final boolean echoes;
 
-    Timer(List<TensorSpec> outputs, double millis, double jitter, long seed, int scaleInput) {
-      this.outputs = outputs;
+    Timer(Manifest manifest, double millis, double jitter, long seed, int scaleInput) {
+      this.outputs = manifest.outputs();
+      this.echoes = Boolean.parseBoolean(manifest.parameters().get("echo"));
       this.millis = millis;
       this.jitter = jitter;
       this.random = new SplittableRandom(seed);
@@ -126,15 +129,21 @@ public final class TimerBackend implements Backend {
       long batch = shape.isEmpty() ? 1 : shape.get(0);
       List<Tensor> answer = new ArrayList<>(outputs.size());
       for (TensorSpec spec : outputs) {
-        answer.add(Tensors.zeros(spec, batch, 1));
+        answer.add(
+            echoes
+                ? new Tensor(spec.name(), inputs.get(0).datatype(), shape, inputs.get(0).data())
+                : Tensors.zeros(spec, batch, 1));
       }
       return answer;
     }
 
-    /** Each request occupies a worker for its own service time, so the capacity is known. */
+    /**
+     * Each request occupies a worker for its own service time, so the capacity is known. One that
+     * echoes stands for a real model.
+     */
     @Override
     public boolean allowsBatching() {
-      return false;
+      return echoes;
     }
 
     private static float first(Tensor tensor) {

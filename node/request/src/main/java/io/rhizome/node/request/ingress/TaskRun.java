@@ -9,7 +9,9 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
@@ -23,6 +25,7 @@ import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -148,8 +151,13 @@ final class TaskRun implements Reply, StreamHandle {
     try (response) {
       int bytes = response.available();
       RefusedException.reserveOrThrow(hold, bytes);
-      TaskRequest.Answer body = task.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
-      Runnable begin = () -> context.execute(() -> begin(body, bytes, timing));
+      ModelInferResponse tensors = RawMessages.inferResponse(RawMessages.bytes(response));
+      TaskRequest.Answer body = task.answer(tensors);
+      String servedBy =
+          tensors
+              .getParametersOrDefault(InferenceCodec.SERVED_BY, InferParameter.getDefaultInstance())
+              .getStringParam();
+      Runnable begin = () -> context.execute(() -> begin(body, bytes, timing, servedBy));
       // On the client's loop, the head and a short body leave with one wake-up and one system call.
       if (parts.threads().loops().isCurrentThread()) {
         begin.run();
@@ -165,12 +173,20 @@ final class TaskRun implements Reply, StreamHandle {
     }
   }
 
-  private void begin(TaskRequest.Answer body, int responseBytes, RequestTiming timing) {
+  private void begin(
+      TaskRequest.Answer body, int responseBytes, RequestTiming timing, String servedBy) {
     if (reply != null) {
       answer = body;
       isShort = responseBytes + task.keptBytes() <= SHORT_ANSWER_BYTES;
       reply.onHead(
-          200, Map.of("content-type", body.contentType(), RequestTiming.HEADER, timing.header()));
+          200,
+          Map.of(
+              "content-type",
+              body.contentType(),
+              RequestTiming.HEADER,
+              timing.header(),
+              StreamReply.SERVED_BY,
+              servedBy));
       writeNextPiece();
     }
   }
