@@ -17,6 +17,7 @@ import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.base.storage.StateUpkeep;
+import io.rhizome.node.core.cluster.CloneWatch;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.cluster.PortCertificates;
@@ -51,6 +52,7 @@ import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -250,7 +252,8 @@ final class ClusterWiring {
           }
         };
     LanDiscovery lan =
-        shutdown.add(new LanDiscovery(new JmdnsMulticast(), meshId, id, found, runtime));
+        shutdown.add(
+            new LanDiscovery(new JmdnsMulticast(this::servedSiteName), meshId, id, found, runtime));
     Runnable update =
         () -> {
           int admitted = enrolled.current().nodes().size();
@@ -266,7 +269,17 @@ final class ClusterWiring {
     shutdown.add(runtime.every(DISCOVERY_PERIOD, update));
   }
 
+  /** A node answers for its site only while the site's clients can use it. */
+  private Optional<String> servedSiteName() {
+    boolean open = !config.api().onLoopback() || !config.http().onLoopback();
+    return open && enrolled.isNode(id) ? certificates.siteName() : Optional.empty();
+  }
+
   private GossipLoop.Settings gossipSettings(GossipStreams streams) throws IOException {
+    CloneWatch clones =
+        new CloneWatch(
+            value -> advertisement.setMeasured(CloneWatch.LABEL, value),
+            runtime.delayed(CloneWatch.WINDOW));
     return new GossipLoop.Settings(
         id,
         new Endpoint(config.mesh().bind(), config.mesh().port()),
@@ -282,6 +295,7 @@ final class ClusterWiring {
         event -> {
           if (event instanceof SwimEvent.EpochRaised raised) {
             blocking.execute(() -> epoch.raise(raised.epoch()));
+            blocking.execute(clones::onEpochRaised);
           }
         });
   }

@@ -263,7 +263,7 @@ public final class Node implements AutoCloseable {
     quorum.refuseLosses(pipelines::lossesOf);
     add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
-    cluster.certificates.watchClock(overview::problems);
+    cluster.certificates.watchClock(overview::disputedClockLead);
     add(new DriftFeature(node, overview.reports()));
     OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
     add(new AdminFeature(node, placement, overview, ollama.models()));

@@ -3,14 +3,19 @@ package io.rhizome.node.keys;
 
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.store.Digest;
 import java.net.IDN;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.x509.Extension;
@@ -24,7 +29,50 @@ public final class HostNames {
   /** These characters of an id are 80 bits, so nobody can make a key for another node's name. */
   private static final int STABLE_CHARACTERS = 16;
 
+  private static final String SITE_PREFIX = "rhizome-at-";
+
+  /** Leaves room for the prefix and a hash within the 63 characters of a DNS label. */
+  private static final int MAX_SITE_CHARACTERS = 40;
+
+  private static final int SITE_HASH_BYTES = 5;
+
   private HostNames() {}
+
+  /**
+   * Returns the name that the nodes of a site share, such as {@code rhizome-at-ship-1.local}. A
+   * site that DNS cannot spell gets a hash, so that {@code Ship_1} and {@code ship-1} differ.
+   *
+   * @param labels those of a node; the result is empty if they name no site
+   */
+  public static Optional<String> siteName(Map<String, String> labels) {
+    return Optional.ofNullable(labels.get("site"))
+        .filter(site -> !site.isEmpty())
+        .map(site -> SITE_PREFIX + dnsLabelOf(site) + ".local");
+  }
+
+  private static String dnsLabelOf(String site) {
+    String plain =
+        site.substring(0, Math.min(site.length(), MAX_SITE_CHARACTERS))
+            .toLowerCase(Locale.ROOT)
+            .replaceAll("[^a-z0-9]+", "-");
+    if (plain.equals(site) && !site.endsWith("-")) {
+      return site;
+    }
+    byte[] hash = Digest.sha256(site.getBytes(StandardCharsets.UTF_8)).bytes();
+    return plain + "--" + HexFormat.of().formatHex(hash, 0, SITE_HASH_BYTES);
+  }
+
+  /** Returns whether a host is a spelling of the name of any site, present or future. */
+  public static boolean isSiteName(String host) {
+    return comparable(host)
+        .filter(name -> name.startsWith(SITE_PREFIX) && name.endsWith(".local"))
+        .isPresent();
+  }
+
+  /** Adds the name of a node's site to its hosts. */
+  public static List<String> withSiteName(Collection<String> hosts, Map<String, String> labels) {
+    return Stream.concat(hosts.stream(), siteName(labels).stream()).toList();
+  }
 
   /**
    * The name that a node keeps at every address. Multicast DNS resolves it in the node's network.
@@ -88,7 +136,10 @@ public final class HostNames {
     return namesIn(certificate).contains(name(host));
   }
 
-  /** Returns the hosts of a node's certificate, without the names that every such one has. */
+  /**
+   * Returns the hosts of a node's certificate, without the names that every such one has, and that
+   * of its site.
+   */
   public static Set<String> hostsIn(X509Certificate certificate, NodeId node) {
     List<GeneralName> usual = List.of(of(node, List.of()).getNames());
     Set<String> hosts = new LinkedHashSet<>();
@@ -101,6 +152,7 @@ public final class HostNames {
                 : each.getName().toString());
       }
     }
+    hosts.removeIf(HostNames::isSiteName);
     return hosts;
   }
 

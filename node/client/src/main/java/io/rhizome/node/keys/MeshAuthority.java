@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
@@ -64,6 +66,7 @@ public final class MeshAuthority {
   private static final Date FIRST_DAY = Date.from(Renewals.FIRST_DAY);
   private static final Date LAST_DAY = Date.from(Renewals.LAST_DAY);
   private static final int SERIAL_BITS = 127;
+  private static final String DURING_CHANGE = "OU=change of CA";
 
   /** Apple's clients accept at most 825 days, of which one is backdated for clock skew. */
   private static final Duration LIFE = Duration.ofDays(824);
@@ -84,7 +87,14 @@ public final class MeshAuthority {
 
   private final @Nullable NameScope scope;
 
+  private final boolean besideAnother;
+
   private MeshAuthority(Identity key, @Nullable X509Certificate root) {
+    this(key, root, false);
+  }
+
+  private MeshAuthority(Identity key, @Nullable X509Certificate root, boolean besideAnother) {
+    this.besideAnother = besideAnother;
     this.key = key;
     this.name = new X500Name("CN=Rhizome mesh " + key.nodeId().shortName());
     this.root = root;
@@ -107,7 +117,9 @@ public final class MeshAuthority {
     X500Name name = new MeshAuthority(key, null).name;
     X500Name rootName = rootNameOf(name);
     Signer signer = new Signer(rootName, rootKey);
-    Part constraints = new Part(Extension.nameConstraints, true, scope.toExtension());
+    // Mbed TLS refuses a CA whose constraints are marked critical. Verifiers that know them enforce
+    // them without the mark.
+    Part constraints = new Part(Extension.nameConstraints, false, scope.toExtension());
     X509Certificate root =
         signer.sign(
             BigInteger.ONE,
@@ -217,9 +229,11 @@ public final class MeshAuthority {
     }
   }
 
-  private static void writeCertificate(Path directory, X509Certificate root) throws IOException {
+  /** Writes the file for clients, which then trust each of these CAs. */
+  public static void writeCertificate(Path directory, X509Certificate... roots) throws IOException {
     Path file = directory.resolve(CERTIFICATE_FILE);
-    DurableFiles.replacePrivate(file, Pem.certificate(root));
+    DurableFiles.replacePrivate(
+        file, Stream.of(roots).map(Pem::certificate).collect(Collectors.joining()));
     FileModes.set(file, "rw-r--r--");
   }
 
@@ -233,6 +247,19 @@ public final class MeshAuthority {
     } catch (CertificateException e) {
       throw new ConfigException(file + ": damaged key file: " + e.getMessage(), e);
     }
+  }
+
+  /**
+   * Returns this CA for the time in which the mesh has two. Nodes take the issuer of the newest
+   * certificate for the mesh's only CA, unless that certificate has the mark that this one adds.
+   */
+  public MeshAuthority besideAnother() {
+    return new MeshAuthority(key, root, true);
+  }
+
+  /** Returns whether a certificate has the mark of {@link #besideAnother}. */
+  public static boolean isIssuedDuringChange(X509Certificate certificate) {
+    return certificate.getSubjectX500Principal().getName().contains(DURING_CHANGE);
   }
 
   /** Returns the hosts that this CA may sign for; empty if it may sign for any. */
@@ -327,7 +354,9 @@ public final class MeshAuthority {
             new BigInteger(SERIAL_BITS, new SecureRandom()),
             Date.from(now.minus(SLOW_CLOCKS)),
             Date.from(now.plus(life)),
-            new X500Name("CN=" + NodeId.ofPublicKey(node.getEncoded()).shortName()),
+            new X500Name(
+                (besideAnother ? DURING_CHANGE + ",CN=" : "CN=")
+                    + NodeId.ofPublicKey(node.getEncoded()).shortName()),
             node,
             new Part(Extension.basicConstraints, true, new BasicConstraints(false)),
             new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature)),

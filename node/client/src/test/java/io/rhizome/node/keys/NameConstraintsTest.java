@@ -142,4 +142,11 @@ class NameConstraintsTest {
                     new GeneralNames(new GeneralName(kind, host)))
                 .build(new JcaContentSignerBuilder("SHA256withECDSA").build(key.privateKey())));
   }
+
+  @Test
+  void theConstraintsAreNotCriticalBecauseMbedTlsWouldRefuseThem() throws Exception {
+    assertThat(List.of(key.certificate(), Pem.certificates(Files.readString(root)).get(0)))
+        .allMatch(
+            each -> each.getNonCriticalExtensionOIDs().contains(Extension.nameConstraints.getId()));
+  }
 }

@@ -14,6 +14,9 @@ public enum ProblemKind {
           + " the nodes"),
   NODE_PAUSED(Severity.INFO, "the node was paused with `rhizome node pause`"),
   NODE_REVOKED(Severity.CRITICAL, "the node's key is revoked"),
+  NODE_CLONED(
+      Severity.CRITICAL,
+      "in the last ten minutes, two machines have run with one node's key, as after a disk was copied"),
   NODE_OUTDATED(
       Severity.CRITICAL,
       "a node runs a release that [cannot work beside this one](upgrading.md#from-04-or-older)"),
@@ -52,7 +55,8 @@ public enum ProblemKind {
       "a node cannot get the new release, or the upgrade has long waited for a node"),
 
   CERTIFICATE_EXPIRY(
-      Severity.WARNING, "the certificate of a public port expires soon; critical once it has"),
+      Severity.WARNING,
+      "the certificate of a public port expires soon, or [cannot be renewed](operating.md#renewal); critical once it has expired"),
   CERTIFICATE_ADDRESS(
       Severity.WARNING,
       "that certificate lacks the host that the node is set to advertise, or both its address and its stable name"),

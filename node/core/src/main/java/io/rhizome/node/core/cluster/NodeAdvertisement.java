@@ -9,6 +9,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.base.storage.EncryptedDevices;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.engines.EngineResidency;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * labels and models. Thread-safe.
  */
 public final class NodeAdvertisement {
+  /** The label with the number of the release that a node runs. Release 0.5 lacks it. */
+  public static final String VERSION_LABEL = "rhizome.version";
+
   private static final String DRAINED = "drained";
   private static final String RETIRING = "retiring";
 
@@ -94,27 +98,35 @@ public final class NodeAdvertisement {
   public synchronized NodeState state() {
     SortedMap<String, String> marked = new TreeMap<>(labels);
     marked.putAll(measured);
+    if (paused) {
+      marked.put("paused", "true");
+    }
     List<String> others = otherHosts();
     if (!others.isEmpty()) {
-      marked.put(MemberAddresses.LABEL, String.join(",", others));
-      try {
-        Swim.check(new NodeState(mesh(), api(), config.cell(), marked, List.of()));
-      } catch (IllegalArgumentException tooLarge) {
-        // The operator's labels come first, and the advertised address still works.
-        marked.remove(MemberAddresses.LABEL);
-      }
+      putIfFitting(marked, MemberAddresses.LABEL, String.join(",", others));
     }
+    putIfFitting(marked, VERSION_LABEL, Version.NUMBER);
     if (!paused) {
       List<Residency> all = Stream.of(held, attached).flatMap(List::stream).toList();
       return new NodeState(mesh(), api(), config.cell(), marked, all);
     }
-    marked.put("paused", "true");
+
     List<Residency> stored =
         Stream.concat(
                 held.stream().map(model -> model.in(Residency.State.STORED)),
                 attached.stream().map(EngineResidency::asAway))
             .toList();
     return new NodeState(mesh(), api(), config.cell(), marked, stored);
+  }
+
+  /** The operator's labels come first, and the mesh works without this one. */
+  private void putIfFitting(SortedMap<String, String> marked, String label, String value) {
+    marked.put(label, value);
+    try {
+      Swim.check(new NodeState(mesh(), api(), config.cell(), marked, List.of()));
+    } catch (IllegalArgumentException tooLarge) {
+      marked.remove(label);
+    }
   }
 
   /** Starts publishing changes to gossip. */

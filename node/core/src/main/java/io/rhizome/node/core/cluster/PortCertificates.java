@@ -14,6 +14,7 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.OwnCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Pem;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -76,6 +78,7 @@ public final class PortCertificates {
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
   private final NodeRuntime runtime;
   private volatile @Nullable PortCertificate own;
+  private volatile Predicate<NodeId> admitted = renewer -> true;
 
   /** The body of the last certificate that policy had for this node. */
   private String received = "";
@@ -123,19 +126,19 @@ public final class PortCertificates {
     }
   }
 
-  /** Lets the choice of a renewal heed the {@code clock-wrong} among these problems. */
-  public void watchClock(Supplier<List<Problem>> problems) {
-    String name = advertisement.labels().getOrDefault("name", "");
-    // The subject is empty for this node, and a pair of names if it is unknown whose clock is
-    // wrong.
-    ownSource.watchClock(
-        () ->
-            problems.get().stream()
-                .anyMatch(
-                    problem ->
-                        problem.is(ProblemKind.CLOCK_WRONG)
-                            && (problem.subject().isEmpty()
-                                || List.of(problem.subject().split("/", -1)).contains(name))));
+  /** See {@link OwnCertificate#watchClock}. */
+  public void watchClock(Supplier<Optional<Duration>> disputedLead) {
+    ownSource.watchClock(disputedLead);
+  }
+
+  /** Sets the test of whether a renewer is still a member. */
+  public void watchRenewers(Predicate<NodeId> isAdmitted) {
+    admitted = isAdmitted;
+  }
+
+  /** Returns the name that the nodes of this site share, if this node's certificate has it. */
+  public Optional<String> siteName() {
+    return HostNames.siteName(advertisement.labels()).filter(ownSource::isCertified);
   }
 
   /**
@@ -152,6 +155,7 @@ public final class PortCertificates {
               ownSource.uncertifiedHosts().stream()
                   .filter(host -> !advertisement.otherHosts().contains(host))
                   .toList());
+      siteName().ifPresent(described::setSiteName);
       if (!paired) {
         ownSource.renewers().forEach(id -> described.addCertificateRenewers(id.toString()));
       }
@@ -247,6 +251,7 @@ public final class PortCertificates {
         !ownSource.isIssued()
             || ownSource.uncertifiedHosts().stream().anyMatch(ownSource::isCertifiable)
             || ownSource.isEnding()
+            || ownSource.renewerProblem(admitted).isPresent()
             || authorityProblem().isPresent();
     return own != null
             && lacking
@@ -299,7 +304,8 @@ public final class PortCertificates {
   }
 
   /**
-   * Releases the present term of a node, as PEM; empty while this node doubts its clock. Blocks.
+   * Releases the present term of a node, as PEM; empty if this node's clock is unset or has just
+   * jumped. If peers dispute it, the earliest of the clocks counts. Blocks.
    *
    * @param ownersTime an earlier time, if the owner wants the term for that
    * @throws GeneralSecurityException if this node does not renew that certificate for that owner
@@ -309,7 +315,7 @@ public final class PortCertificates {
     HostTerms series =
         HostTerms.of(issued.decode())
             .orElseThrow(() -> new GeneralSecurityException("it carries no terms"));
-    Instant now = ownSource.checkClock().orElse(null);
+    Instant now = ownSource.earliestTime().orElse(null);
     if (now == null) {
       return Optional.empty();
     }
@@ -329,7 +335,7 @@ public final class PortCertificates {
 
   /** The time when the first of the certificates expires; empty if no port speaks TLS. */
   public Optional<Instant> firstExpiry() {
-    return used.stream().map(PortCertificate::until).min(Comparator.naturalOrder());
+    return used.stream().map(PortCertificate::shownUntil).min(Comparator.naturalOrder());
   }
 
   /** Returns whether a port shows a self-signed certificate. */
@@ -342,7 +348,9 @@ public final class PortCertificates {
   }
 
   private Optional<Problem> termProblem() {
-    return own == null ? Optional.empty() : ownSource.termProblem();
+    return own == null
+        ? Optional.empty()
+        : ownSource.renewerProblem(admitted).or(ownSource::termProblem);
   }
 
   /** A paired node has a problem of its own, once its requests for a certificate keep failing. */
@@ -367,9 +375,11 @@ public final class PortCertificates {
         own == null
             ? Optional.empty()
             : ownSource.hostProblem(advertisement.machine(), advertisement.otherHosts());
+    Optional<Problem> ofTerm =
+        own == null ? Optional.empty() : termProblem().or(ownSource::clockProblem);
     return Stream.concat(
             used.stream().map(certificate -> certificate.expiryProblem(now)),
-            Stream.of(ofHosts, termProblem(), authorityProblem(), uncertifiedProblem()))
+            Stream.of(ofHosts, ofTerm, authorityProblem(), uncertifiedProblem()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

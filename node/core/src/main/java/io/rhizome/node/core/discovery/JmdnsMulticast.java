@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.jmdns.ServiceEvent;
 import javax.jmdns.ServiceInfo;
 import javax.jmdns.ServiceListener;
@@ -28,10 +30,18 @@ public final class JmdnsMulticast implements Multicast {
   private static final String MESH = "mesh";
   private static final String NODE = "node";
 
+  private final Supplier<Optional<String>> siteName;
+
+  /** Takes the name that this node shares with the others of its site, while it serves that. */
+  public JmdnsMulticast(Supplier<Optional<String>> siteName) {
+    this.siteName = siteName;
+  }
+
   @Override
   public Session open(Announcement own, Consumer<Announcement> listener) throws IOException {
     String name = HostNames.stableLabel(own.node());
-    JmDNSImpl dns = start(InetAddress.getByName(own.address().host()), name);
+    OwnNameResponder dns = start(InetAddress.getByName(own.address().host()), name);
+    dns.share(siteName);
     JmdnsSession session = new JmdnsSession(dns, listener);
     try {
       session.search();
@@ -56,7 +66,7 @@ public final class JmdnsMulticast implements Multicast {
   }
 
   /** Names the address, or else JmDNS asks the DNS for its name, and waits if none answers. */
-  private static JmDNSImpl start(InetAddress address, String name) throws IOException {
+  private static OwnNameResponder start(InetAddress address, String name) throws IOException {
     InetAddress named =
         address instanceof Inet6Address ipv6 && ipv6.getScopeId() != 0
             ? Inet6Address.getByAddress(name, address.getAddress(), ipv6.getScopeId())

@@ -85,7 +85,8 @@ public record NodeCertificate(NodeId node, String pem) {
 
   /**
    * Returns the name of the mesh's present CA, which is the one that signed the newest certificate
-   * in policy. The name derives from the CA's key.
+   * in policy. The name derives from the CA's key. Empty while the CA is being changed, when two
+   * count.
    */
   public static Optional<X500Principal> authorityIn(PolicySnapshot policy) {
     return Stream.concat(
@@ -107,10 +108,11 @@ public record NodeCertificate(NodeId node, String pem) {
   private static Optional<X500Principal> authorityOf(String body) {
     try {
       JsonNode json = JSON.readTree(body);
-      return Optional.of(
-          json.has("authority")
-              ? new X500Principal(json.path("authority").asText())
-              : decode(KIND, json.path("pem").asText()).getIssuerX500Principal());
+      return json.has("authority")
+          ? Optional.of(new X500Principal(json.path("authority").asText()))
+          : Optional.of(decode(KIND, json.path("pem").asText()))
+              .filter(issued -> !MeshAuthority.isIssuedDuringChange(issued))
+              .map(X509Certificate::getIssuerX500Principal);
     } catch (JsonProcessingException | ConfigException | IllegalArgumentException damaged) {
       return Optional.empty(); // The certificate's own node reports the damage.
     }

@@ -14,12 +14,13 @@ import io.rhizome.node.keys.Renewals;
 import io.rhizome.node.keys.SelfSigned;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.security.auth.x500.X500Principal;
@@ -39,7 +40,7 @@ public final class OwnCertificate implements PortCertificate.Source {
   private final Identity node;
   private final Supplier<List<String>> hosts;
   private final NodeRuntime runtime;
-  private volatile BooleanSupplier clockDisputed = () -> false;
+  private volatile Supplier<Optional<Duration>> disputedLead = Optional::empty;
   private volatile @Nullable X509Certificate issued;
   private @Nullable TermChoice terms;
   private volatile @Nullable HeldTerm held;
@@ -59,9 +60,9 @@ public final class OwnCertificate implements PortCertificate.Source {
     this.runtime = runtime;
   }
 
-  /** Sets the test of whether peers dispute this node's clock. */
-  public void watchClock(BooleanSupplier disputed) {
-    clockDisputed = disputed;
+  /** Sets the source of how far the clock may be ahead, which is empty unless peers dispute it. */
+  public void watchClock(Supplier<Optional<Duration>> lead) {
+    disputedLead = lead;
   }
 
   /** Takes a certificate from the mesh's CA, unless it is for another key. */
@@ -121,7 +122,7 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   @Override
   public Object state() {
-    Certified certified = certified(issued != null && clockDisputed.getAsBoolean());
+    Certified certified = certified(issued != null && disputedLead.get().isPresent());
     return certified == null ? hosts.get() : certified;
   }
 
@@ -145,14 +146,22 @@ public final class OwnCertificate implements PortCertificate.Source {
     return new PrivateKeyEntry(node.privateKey(), certificates);
   }
 
-  /** Returns the time, unless the clock is unset, has just jumped or is disputed. Blocks. */
-  public Optional<Instant> checkClock() {
-    boolean disputed = clockDisputed.getAsBoolean();
-    var unused = certified(disputed);
-    return disputed ? Optional.empty() : trustedTime();
+  /** Returns the earliest time that it may be; empty if the clock is unset or has just jumped. */
+  public Optional<Instant> earliestTime() {
+    Duration lead = disputedLead.get().orElse(Duration.ZERO);
+    return steadyTime().map(now -> now.minus(lead));
   }
 
-  /** Like {@link #checkClock}, as of the ports' last refresh. Asks for no problems. */
+  private synchronized Optional<Instant> steadyTime() {
+    Instant now = runtime.wall().instant();
+    boolean jumped = terms != null && terms.isTimeless(terms.choose(now, runtime.nanos(), false));
+    return jumped || !Renewals.isPlausible(now) ? Optional.empty() : Optional.of(now);
+  }
+
+  /**
+   * Returns the time, unless the clock was unset, had jumped or was disputed at the ports' last
+   * refresh.
+   */
   private Optional<Instant> trustedTime() {
     return Optional.of(runtime.wall().instant())
         .filter(now -> !clockDoubted && Renewals.isPlausible(now));
@@ -210,6 +219,38 @@ public final class OwnCertificate implements PortCertificate.Source {
             .withSeverity(term.isValid(now) ? Severity.WARNING : Severity.CRITICAL));
   }
 
+  /** Returns a problem if the term seems overdue, and a dispute about the date may be the cause. */
+  public Optional<Problem> clockProblem() {
+    HeldTerm term = held;
+    if (term == null || !clockDoubted) {
+      return Optional.empty();
+    }
+    return steadyTime()
+        .filter(term::isLapsing)
+        .map(
+            now ->
+                ProblemKind.CERTIFICATE_EXPIRY.ofThisNode(
+                    "the certificate for this node's addresses and host names lasts from %s to %s, and is not renewed while its peers dispute the date"
+                        .formatted(term.from(), term.until()),
+                    "set the clock that the problem clock-wrong names"));
+  }
+
+  /** Returns a problem if none of the node's renewers is still admitted. */
+  public Optional<Problem> renewerProblem(Predicate<NodeId> admitted) {
+    HeldTerm term = held;
+    if (term == null || renewers().isEmpty() || renewers().stream().anyMatch(admitted)) {
+      return Optional.empty();
+    }
+    boolean valid = trustedTime().map(term::isValid).orElse(true);
+    return Optional.of(
+        ProblemKind.CERTIFICATE_EXPIRY
+            .ofThisNode(
+                "the certificate for this node's addresses and host names ends at %s, and cannot be renewed, because all its renewers have left the mesh"
+                    .formatted(term.until()),
+                "run `rhizome node certify --due`; if ca.key is lost, run `rhizome mesh replace-ca`")
+            .withSeverity(valid ? Severity.WARNING : Severity.CRITICAL));
+  }
+
   /** Returns whether only a new certificate, or a renewer, keeps the hosts valid. */
   public boolean isEnding() {
     Instant last = lastDay;
@@ -256,11 +297,16 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   /** The node's hosts that the CA's certificate does not name. */
   public List<String> uncertifiedHosts() {
+    return isIssued()
+        ? hosts.get().stream().filter(host -> !isCertified(host)).toList()
+        : List.of();
+  }
+
+  /** Returns whether the CA's certificate names a host. */
+  public boolean isCertified(String host) {
     HeldTerm term = held;
     X509Certificate certificate = term == null ? issued : term.forAll();
-    return certificate == null
-        ? List.of()
-        : hosts.get().stream().filter(host -> !HostNames.includes(certificate, host)).toList();
+    return certificate != null && HostNames.includes(certificate, host);
   }
 
   /** Returns whether the CA may sign for a host. At the others, clients use the stable name. */

@@ -110,9 +110,7 @@ public final class PortCertificate implements Supplier<ShownCertificates> {
       if (settled && !found.equals(read)) {
         read = found;
         current = source.load();
-        log.info(
-            "clients see a new certificate, valid until {}",
-            ((X509Certificate) current.usual().getCertificate()).getNotAfter().toInstant());
+        log.info("clients see a new certificate, valid until {}", shownUntil());
       }
     } catch (IOException | ConfigException e) {
       log.warn("keeping the current certificate: {}", e.getMessage());
@@ -129,6 +127,11 @@ public final class PortCertificate implements Supplier<ShownCertificates> {
   /** Returns whether a certificate and its renewals expire within 60 days, or have expired. */
   public static boolean isDue(X509Certificate certificate, Instant time) {
     return !time.isBefore(lastDay(certificate).minus(WARNED_BEFORE));
+  }
+
+  /** The time when the certificate expires that a client sees at the node's address. */
+  public Instant shownUntil() {
+    return ((X509Certificate) current.usual().getCertificate()).getNotAfter().toInstant();
   }
 
   /** The time when the current certificate expires, or its last renewal. */

@@ -13,6 +13,7 @@ import io.rhizome.node.GossipMembers;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.core.discovery.Interfaces;
 import io.rhizome.node.core.discovery.OwnAddress;
 import java.net.InetAddress;
@@ -64,7 +65,8 @@ class NodeAdvertisementTest {
     try (OwnAddress address =
         new OwnAddress(new Leased(), false, List.of(), NodeRuntime.system())) {
       SortedMap<String, String> labels = labels();
-      assertThat(new NodeAdvertisement(config(7700), address, labels).state())
+      labels.put(NodeAdvertisement.VERSION_LABEL, Version.NUMBER);
+      assertThat(new NodeAdvertisement(config(7700), address, labels()).state())
           .isEqualTo(
               new NodeState(
                   new Endpoint(OLD, 7700), new Endpoint(OLD, 8001), "hall-1", labels, List.of()));

@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -321,5 +322,43 @@ class PortCertificatesTest {
     assertThat(NodeCertificate.authorityIn(leaf.snapshot()))
         .contains(second.decode().getIssuerX500Principal());
     assertThat(leaf.snapshot().list(NodeCertificate.KIND)).isEmpty();
+  }
+
+  @Test
+  void aCertificateWithoutAnAdmittedRenewerIsAProblemAtOnceAndTheMetricHasItsTermsEnd()
+      throws IOException {
+    Identity node = Identity.generate();
+    Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issueWithTerms(node, Identity.generate(), now));
+    var unused = certificates.of(null);
+    assertThat(certificates.firstExpiry()).contains(now.plus(Duration.ofDays(89)));
+    assertThat(certificates.problems()).isEmpty();
+
+    certificates.watchRenewers(renewer -> false);
+
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.summary().contains("cannot be renewed"));
+    assertThat(isDue(certificates)).isTrue();
+    assertThat(certificates.hostsToCertify(PolicySnapshot.EMPTY)).isPresent();
+  }
+
+  @Test
+  void underADisputeTheEarliestClockChoosesTheTermAndAnOverdueOneIsAProblem() throws Exception {
+    Identity node = Identity.generate();
+    NodeCertificate issued = issueWithTerms(node, node, Instant.now().minus(Duration.ofDays(75)));
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issued);
+    certificates.watchClock(() -> Optional.of(Duration.ofDays(20)));
+    var unused = certificates.of(null);
+    certificates.installTerm(certificates.releaseTerm(issued, Instant.MAX).orElseThrow());
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.summary().contains("dispute the date"));
+
+    certificates.watchClock(() -> Optional.of(Duration.ofDays(10)));
+    certificates.installTerm(certificates.releaseTerm(issued, Instant.MAX).orElseThrow());
+    assertThat(certificates.problems()).isEmpty();
   }
 }

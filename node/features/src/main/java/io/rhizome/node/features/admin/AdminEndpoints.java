@@ -57,7 +57,8 @@ public final class AdminEndpoints {
   }
 
   private static GetOverviewRequest overviewRequest(JsonNode query) {
-    RequestFields fields = RequestFields.lenient(query, "filter", "offset", "limit", "focus");
+    RequestFields fields =
+        RequestFields.lenient(query, "filter", "offset", "limit", "focus", "site_details");
     NodeQuery page =
         NodeQuery.newBuilder()
             .setFilter(fields.text("filter"))
@@ -65,7 +66,9 @@ public final class AdminEndpoints {
             .setLimit(fields.count("limit"))
             .build();
     GetOverviewRequest.Builder request =
-        GetOverviewRequest.newBuilder().setFocus(fields.text("focus"));
+        GetOverviewRequest.newBuilder()
+            .setFocus(fields.text("focus"))
+            .setSiteDetails(fields.queryFlag("site_details"));
     return (page.equals(NodeQuery.getDefaultInstance()) ? request : request.setPage(page)).build();
   }
 

@@ -6,6 +6,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.core.cluster.CloneWatch;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.sites.SitesFeature;
@@ -118,6 +119,7 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
+    problems.addAll(CloneWatch.problems(node.membership().get()));
     problems.addAll(OutdatedNodes.problems(node.membership().get()));
     problems.addAll(limits.problems(node.policy().image()));
     NodeInventory machine = sites.inventory().get();

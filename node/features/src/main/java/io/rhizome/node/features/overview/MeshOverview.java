@@ -15,6 +15,8 @@ import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.Report;
+import io.rhizome.v1.SiteDetails;
+import io.rhizome.v1.SiteTotals;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +36,12 @@ public final class MeshOverview {
   private static final double MICROS_PER_SECOND = 1e6;
 
   private final LiveReports live;
+  private final BiConsumer<SiteDetails.Builder, String> addUsage;
   private final NodeRuntime runtime;
 
-  MeshOverview(LiveReports live, NodeRuntime runtime) {
+  MeshOverview(
+      LiveReports live, BiConsumer<SiteDetails.Builder, String> addUsage, NodeRuntime runtime) {
+    this.addUsage = addUsage;
     this.live = live;
     this.runtime = runtime;
   }
@@ -60,10 +66,20 @@ public final class MeshOverview {
         .thenApply(refreshed -> describe(view, live.latest(sites::contains), nodes, response));
   }
 
-  private static List<NodeInfo> selectPage(
+  private List<NodeInfo> selectPage(
       List<NodeInfo> all, GetOverviewRequest request, GetOverviewResponse.Builder response) {
     NodePage page = NodePage.of(all, request.getPage());
     response.setTotals(page.totals(all));
+    if (request.getSiteDetails()) {
+      Map<String, List<NodeInfo>> bySite =
+          all.stream().collect(Collectors.groupingBy(NodePage::site));
+      for (SiteTotals.Builder site : response.getTotalsBuilder().getSitesBuilderList()) {
+        SiteDetails.Builder details =
+            SiteSummary.of(bySite.getOrDefault(site.getSite(), List.of()));
+        addUsage.accept(details, site.getSite());
+        site.setDetails(details);
+      }
+    }
     Stream<NodeInfo> always =
         all.stream().filter(node -> node.getSelf() || node.getNodeId().equals(request.getFocus()));
     return Stream.concat(page.nodes().stream(), always).distinct().toList();

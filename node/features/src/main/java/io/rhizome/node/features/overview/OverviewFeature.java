@@ -16,6 +16,7 @@ import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,7 @@ public final class OverviewFeature implements Feature {
     ReportHolders holders = new ReportHolders(self, driver, live, node.peers(), node.runtime());
     peerService = new RollupPeerService(holders, calls);
     reports = new RolledUpReports(view, holders, own, node.blocking());
-    overview = new MeshOverview(live, node.runtime());
+    overview = new MeshOverview(live, sites.accounts()::addUsageTo, node.runtime());
     meshMetrics = new MeshMetrics(reports, node.blocking(), node.runtime()::nanos)::scrape;
   }
 
@@ -86,6 +87,11 @@ public final class OverviewFeature implements Feature {
   public void addMeshMetrics(Supplier<CompletableFuture<String>> more) {
     Supplier<CompletableFuture<String>> before = meshMetrics;
     meshMetrics = () -> before.get().thenCombine(more.get(), String::concat);
+  }
+
+  /** Returns how far this node's clock may be ahead; empty unless peers dispute its date. */
+  public Optional<Duration> disputedClockLead() {
+    return driver.disputedClockLead();
   }
 
   public MeshOverview overview() {

@@ -10,9 +10,11 @@ import io.rhizome.node.reports.ReportingNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -29,6 +31,9 @@ import java.util.stream.Stream;
 final class PeerClocks {
   /** Far more than a call takes. Beyond this, a node's reports miss the minutes that are read. */
   private static final Duration TOLERANCE = Duration.ofMinutes(2);
+
+  /** Terms of certificates begin a day early, so a wrong time zone or drift does not harm them. */
+  private static final Duration CERTIFICATE_TOLERANCE = Duration.ofDays(1);
 
   /** A reading counts until the next is overdue: after one minute, or three on a metered link. */
   private static final Duration LIFETIME = Duration.ofSeconds(90);
@@ -84,6 +89,25 @@ final class PeerClocks {
         .limit(differing.size() > agreeing ? 1 : MAX_PROBLEMS)
         .map(id -> describe(owners.node(id).orElseThrow(), agreeing - differing.size()))
         .toList();
+  }
+
+  /**
+   * Returns how far this node's clock may be ahead, if at least half of the clocks differ from it
+   * by more than a day. That is zero if all those are later. A clock that was never set has no say.
+   */
+  synchronized Optional<Duration> disputedLead(ReportOwners owners, long nowNanos) {
+    List<Duration> leads =
+        readings.entrySet().stream()
+            .filter(entry -> counts(entry.getKey(), entry.getValue(), owners, nowNanos))
+            .map(Map.Entry::getValue)
+            .filter(reading -> ExpiryClock.isSet(reading.peer().toEpochMilli()))
+            .map(reading -> Duration.between(reading.peer(), reading.own()))
+            .toList();
+    long differing =
+        leads.stream().filter(lead -> lead.abs().compareTo(CERTIFICATE_TOLERANCE) > 0).count();
+    return 2 * differing > leads.size()
+        ? Stream.concat(leads.stream(), Stream.of(Duration.ZERO)).max(Comparator.naturalOrder())
+        : Optional.empty();
   }
 
   private boolean counts(NodeId id, Reading reading, ReportOwners owners, long nowNanos) {

@@ -236,6 +236,10 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
     return clocks.problems(view.get(), runtime.wallMillis(), runtime.nanos());
   }
 
+  Optional<Duration> disputedClockLead() {
+    return clocks.disputedLead(view.get(), runtime.nanos());
+  }
+
   /**
    * Answers from this node's history.
    *

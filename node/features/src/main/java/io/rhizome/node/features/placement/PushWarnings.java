@@ -44,7 +44,7 @@ public final class PushWarnings {
                 members.member(members.self()).map(self -> policy.obstacleToCount(placed, self)))
         .isPresent()) {
       answer.addWarnings(
-          "the Placement of %s does not select this node, so this copy does not count; let it move with `rhizome model unpin %s`"
+          "the Placement of %s does not select this node, so this copy does not count; keep it as a source for downloads, or free its room with `rhizome model unpin %s`"
               .formatted(model, model));
     }
     Holders held = holders.apply(model);

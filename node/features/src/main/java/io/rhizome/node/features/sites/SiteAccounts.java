@@ -21,6 +21,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.v1.SiteDetails;
 import io.rhizome.v1.SiteLink;
 import java.time.InstantSource;
 import java.time.LocalTime;
@@ -265,6 +266,16 @@ public final class SiteAccounts implements SitePrices {
   /** The terms of the traffic between this site and another. */
   public SiteFacts.Link linkTo(String other) {
     return SiteFacts.between(site, ownFacts(), other, facts(other));
+  }
+
+  /** Adds a site's traffic of this month and its cap, as far as this site knows them. */
+  public void addUsageTo(SiteDetails.Builder details, String name) {
+    boolean uplink = terms.uplink(name).isMetered();
+    LinkTerms link = uplink ? terms.uplink(name) : terms.link(name, site);
+    boolean counted = uplink || (!name.equals(site) && terms.isCounted(site, name));
+    details
+        .setMonthBytes(counted ? monthBytes(name, ALL_SITES) : -1)
+        .setMonthlyCapBytes(link.hasCap() ? link.capBytes() : -1);
   }
 
   /** The uplink of another site has carried at least what this site has counted. */

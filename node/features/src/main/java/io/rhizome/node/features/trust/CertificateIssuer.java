@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeerServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(CertificateIssuer.class);
 
-  /** A node advertises one address for peers, one for clients, and further ones. */
+  /** Seven: a node advertises one address for peers, one for clients, and further ones. */
   private static final int MAX_HOSTS = 2 + MemberAddresses.MAX_OTHERS;
 
   private final Path key;

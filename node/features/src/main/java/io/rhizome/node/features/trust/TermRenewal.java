@@ -43,6 +43,8 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
   TermRenewal(TrustContext node, PortCertificates certificates) {
     this.node = node;
     this.certificates = certificates;
+    certificates.watchRenewers(
+        id -> node.enrolled().isNode(id) || node.enrolled().current().mayBeFarNode(id));
   }
 
   PeerService service() {
@@ -54,7 +56,9 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
     certificates
         .wantedTerm()
         .ifPresentOrElse(
-            term -> requests.tick(now, new Need(term, TimeUnit.NANOSECONDS.toDays(now))),
+            term ->
+                requests.tick(
+                    now, new Need(term, TimeUnit.MILLISECONDS.toDays(node.runtime().wallMillis()))),
             requests::reset);
   }
 

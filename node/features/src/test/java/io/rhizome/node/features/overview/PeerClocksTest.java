@@ -84,4 +84,18 @@ class PeerClocksTest {
         .extracting(Problem::summary)
         .containsExactly("the clock of node self says 1970-01-01T00:01:00Z");
   }
+
+  @Test
+  void onlyADifferenceOfMoreThanADayFromASetClockDisputesTheDate() {
+    read(NEAR, Duration.ofHours(14));
+    assertThat(clocks.disputedLead(OWNERS, 0)).isEmpty();
+    read(NEAR, Duration.ofMillis(-NOW));
+    assertThat(clocks.disputedLead(OWNERS, 0)).isEmpty();
+    read(NEAR, Duration.ofDays(3));
+    assertThat(clocks.disputedLead(OWNERS, 0)).contains(Duration.ZERO);
+    read(NEAR, Duration.ofDays(-3));
+    assertThat(clocks.disputedLead(OWNERS, 0)).contains(Duration.ofDays(3));
+    read(SHIP, Duration.ZERO);
+    assertThat(clocks.disputedLead(OWNERS, 0)).as("a majority agrees").isEmpty();
+  }
 }
