@@ -17,6 +17,7 @@ const MARKUP = "<img id=injected src=x>";
 // The answers of a real node of release 0.3, a minute after the site warehouse was cut off.
 const OUTAGE = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
 const VIEWS = [
+  "Sites",
   "Machines",
   "Drift",
   "Overview",
@@ -108,6 +109,10 @@ async function openAsOperator() {
   const first = !operatorLink;
   operatorLink ??= await operate("console");
   await open(operatorProxy.url, first ? new URL(operatorLink).hash : "#/machines");
+  if (first) {
+    await sees("3 of 3 sites in reach");
+    await follow("Machines");
+  }
   await sees("node-3", region("node-3"));
   await sees("signed in", page.getByRole("banner"));
 }
@@ -236,6 +241,8 @@ test("a sign-in ends when its operator is revoked", async () => {
   const key = `${scratch}/alice.key`;
   await operate("operator", "add", "alice", "--key", key);
   await open(nodeUrl, new URL(await run(launcher, "console", "--node", nodeAddress, "--operator-key", key)).hash);
+  await sees("3 of 3 sites in reach");
+  await follow("Machines");
   await page.getByRole("button", { name: "Add a machine" }).waitFor();
   await operate("operator", "rm", "alice");
   await sees("The sign-in has ended");
@@ -379,10 +386,11 @@ test("an operator creates, edits, restores and deletes a rule, which Why names",
   await sees("Route/guarded (deleted)", region("History"));
 });
 
-test("the morning after, the first page tells which site was away, when, and which requests failed", async () => {
+test("the morning after, the first pages tell which site was away, when, and which requests failed", async () => {
   Object.assign(responses, JSON.parse(OUTAGE));
   await open();
   await sees(/no node of site warehouse is in reach.*check the site's link/, region("Problems"));
+  await follow("Overview");
   await sees(/site warehouse.*16:43.*still away/, region("Outages"));
   await sees(/stock.*factory.*16:42 – 16:44.*153 unavailable/, region("Failed requests").getByRole("row"));
   await sees("the site is away", region("Failures").locator("svg:has(.gap)"));
@@ -607,6 +615,17 @@ test("draws 100 nodes apart, distant sites further away, with traffic, transfers
   await follow("Jobs");
   await sees(/june.*detector.*3 of 8.*0.75 of about 2/, page.getByRole("row"));
   await sees(/frankfurt.*1.25.*virginia.*excluded: it cannot/, page.getByRole("table", { name: "Sites of job june" }));
+});
+
+test("a fleet opens with its sites, the worst first", async () => {
+  await open();
+  await sees(/lab\s*whole · 1 of 1\s*now\s*\d+\.\d+.*digits v1/, page.getByRole("row"));
+  responses["admin/v1/mesh"] = sampleFleet(1000);
+  await open();
+  await sees("900 of 1000 sites in reach");
+  await sees(/ship-0\s*away · 0 of 2.*detector v2\s*1.5 of 100 GB/, page.getByRole("row").nth(1));
+  await page.getByLabel("Search sites").fill("ship-999");
+  await sees(/ship-999\s*whole/, page.getByRole("row").nth(1));
 });
 
 test("shows a thousand sites as squares, and reads their nodes by the page", async () => {

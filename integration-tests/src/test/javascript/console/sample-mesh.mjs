@@ -144,7 +144,19 @@ export function sampleResponses(size) {
 
 /** Returns the first page of a fleet with two nodes at each site, of which every tenth is away. */
 export function sampleFleet(size) {
-  const sites = Array.from({ length: size }, (_, i) => ({ site: `ship-${i}`, nodes: 2, alive: i % 10 ? 2 : 0 }));
+  const sites = Array.from({ length: size }, (_, i) => {
+    const alive = i % 10 ? 2 : 0;
+    const details = {
+      present: alive,
+      last_seen_millis: alive ? 0 : 1.7e12,
+      releases: ["0.6.0"],
+      models: ["detector v2"],
+      model_versions: 1,
+      month_bytes: 1.5e9,
+      monthly_cap_bytes: 1e11,
+    };
+    return { site: `ship-${i}`, nodes: 2, alive, details };
+  });
   const nodes = Array.from({ length: 50 }, (_, index) => sampleNode(index, 50));
   return { nodes, sites: [], totals: { matching: 2 * size, sites, models: ["detector"] } };
 }

@@ -18,6 +18,7 @@ import { OverviewView } from "./overview/view.js";
 import { PipelinesView } from "./pipelines/view.js";
 import { PolicyView } from "./policy/view.js";
 import { RolloutsView } from "./rollouts/view.js";
+import { SitesView } from "./sites/view.js";
 import { TryView } from "./try/view.js";
 import { Navigation } from "./ui/navigation.js";
 import { Polled } from "./ui/page.js";
@@ -36,6 +37,7 @@ const MAX_PROBLEMS = 2000;
 
 /** A view with `needs` is in the bar only if the mesh has one of those things. */
 const VIEWS = [
+  { name: "sites", title: "Sites", View: SitesView, needs: ["sites"] },
   { name: "machines", title: "Machines", View: MachinesView },
   { name: "try", title: "Try it", View: TryView },
   { name: "models", title: "Models", View: ModelsView },
@@ -65,7 +67,7 @@ const WAITING = {
 
 /** These views work for somebody who may not read the mesh. */
 const WITHOUT_READING = [KeysView, SignInView, TryView];
-const LISTING_PROBLEMS = [MachinesView, OverviewView];
+const LISTING_PROBLEMS = [MachinesView, OverviewView, SitesView];
 
 const hasSeveralSites = ({ sites }) => sites.length > 1;
 
@@ -86,9 +88,9 @@ function usePlacedViews(mesh, problems) {
   return VIEWS.map((view) => ({ ...view, place: placeOf(view.needs) }));
 }
 
-/** A fleet opens with its history, and a small mesh with its machines. */
+/** A fleet opens with its sites, and a small mesh with its machines. */
 function viewNamed(name, mesh) {
-  const first = mesh && (hasSeveralSites(mesh) ? "overview" : "machines");
+  const first = mesh && (hasSeveralSites(mesh) ? "sites" : "machines");
   const find = (wanted) => [...VIEWS, SIGN_IN].find((view) => view.name === wanted);
   return find(name) ?? find(first) ?? WAITING;
 }

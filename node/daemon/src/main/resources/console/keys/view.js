@@ -40,7 +40,7 @@ export function SignInView({ parameters }) {
       await send("v2/models", { headers: bearer(parameters.key) });
       setDeviceKey(parameters.key);
     } else await signIn(parameters.link ?? "");
-    location.replace(link(parameters.key ? "try" : "machines"));
+    location.replace(link(parameters.key ? "try" : ""));
   });
   useEffect(() => {
     if (isSecureContext) opening.run();

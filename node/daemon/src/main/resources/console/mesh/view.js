@@ -65,6 +65,7 @@ export function MeshView({ mesh, parameters }) {
 }
 
 function matches({ name, site, health, info }, filter) {
+  if (filter.startsWith("site=")) return filter === `site=${site}`;
   const texts = [name, site, health.text, ...Object.values(info.labels), ...info.models.map((model) => model.name)];
   return includesText(texts, filter);
 }
