@@ -238,6 +238,7 @@ final class GuidesIT {
     List<Terminal> aboard =
         List.of(
             open(ship.addHost(), home.resolve("bow")), open(ship.addHost(), home.resolve("stern")));
+    List<Terminal> joining = new ArrayList<>(aboard);
     reader
         .replace("/usr/lib/rhizome/examples", "deploy/models")
         .skip("^rhizome upgrade .*NEW", "`deploy/bench upkeep` makes later releases")
@@ -246,19 +247,30 @@ final class GuidesIT {
             "^export RHIZOME_NODE",
             command -> startAt(office, "cp -r ../fleet/node-%d node; rhizome up node &"))
         .before("^rhizome node ls", command -> awaitMembers(3))
+        .before(
+            "--replace ship-1-b",
+            command -> {
+              aboard.get(1).type("kill $!; wait $! || true; mv node dead");
+              joining.remove(0);
+              return repeat("rhizome site ls", "degraded");
+            })
+        .before("^rhizome mesh replace-ca", command -> type("wait $!"))
         .insteadOf(
             "^sudo rhizome join",
-            command ->
+            command -> {
+              // One joins after the other, so that the second is ship-1-b.
+              for (Terminal box : joining) {
                 startAt(
-                    aboard,
-                    command
-                            .replace("sudo ", "cp ../token .; ")
-                            .replace("--service", "node --name aboard-%d --up")
-                        + " &"))
+                    List.of(box),
+                    command.replace("sudo ", "cp ../token .; ").replace("--service", "node --up")
+                        + " &");
+              }
+              return "";
+            })
         .insteadOf(
             "^rhizome site add",
             command -> {
-              type(command + " &");
+              type("rm -f token", command + " &");
               return repeat("wc -l token", "1 token");
             })
         .insteadOf(
@@ -266,7 +278,9 @@ final class GuidesIT {
             command -> aboard.get(0).type("cp ../ship-1.bundle . && " + command))
         .before("^rhizome model push", command -> type("wait $!"));
 
-    assertThat(follow("fleet")).contains("aboard-1", "aboard-2", "digits", "policy version");
+    assertThat(follow("fleet"))
+        .contains(
+            "ship-1-a", "ship-1-b", "no change of the CA is under way", "digits", "policy version");
   }
 
   @Test

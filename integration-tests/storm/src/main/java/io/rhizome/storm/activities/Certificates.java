@@ -17,6 +17,7 @@ import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.MeshNode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
@@ -100,14 +101,16 @@ public final class Certificates implements Activity {
   /** Returns the failure of a call that verifies a node as {@code host}, or null. */
   public static @Nullable Throwable connect(Mesh mesh, MeshNode node, String host)
       throws IOException {
+    return connect(mesh.operatorKey().resolveSibling(MeshAuthority.CERTIFICATE_FILE), node, host);
+  }
+
+  /** Like {@link #connect(Mesh, MeshNode, String)}, for a client with this file of CAs. */
+  public static @Nullable Throwable connect(Path authorities, MeshNode node, String host)
+      throws IOException {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(new InetSocketAddress(node.address(), NodeAddress.PORT))
             .overrideAuthority(host)
-            .sslContext(
-                GrpcSslContexts.forClient()
-                    .trustManager(
-                        mesh.operatorKey().resolveSibling(MeshAuthority.CERTIFICATE_FILE).toFile())
-                    .build())
+            .sslContext(GrpcSslContexts.forClient().trustManager(authorities.toFile()).build())
             .build();
     try {
       var unused =
@@ -126,6 +129,7 @@ public final class Certificates implements Activity {
   public List<String> unmet() throws IOException {
     List<String> unmet = new ArrayList<>();
     for (MeshNode node : stage.members()) {
+      replaceRenewers(node);
       Throwable failure = connect(stage.mesh(), node);
       if (failure != null) {
         unmet.add(
@@ -133,5 +137,15 @@ public final class Certificates implements Activity {
       }
     }
     return unmet;
+  }
+
+  /** Follows the remedy for a node whose renewers the storm has all retired or given new keys. */
+  private void replaceRenewers(MeshNode node) {
+    if (ListedProblems.at(stage.mesh(), node)
+        .flatMap(listed -> listed.find("certificate-expiry", node.name()))
+        .filter(problem -> problem.summary().contains("renewers have left"))
+        .isPresent()) {
+      var unused = stage.mesh().operate(node, "node", "certify", "--due");
+    }
   }
 }

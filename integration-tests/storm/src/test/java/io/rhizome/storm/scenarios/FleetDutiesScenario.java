@@ -123,7 +123,8 @@ final class FleetDutiesScenario implements Scenario {
   private static void aRolloutByShareCatchesUpWithAShipThatWasAway(ScriptedMesh mesh)
       throws Exception {
     mesh.stop(SHIP_C);
-    mesh.awaitOutput(1, "NODES ALIVE\\nc +away +0 of 1", "site", "ls");
+    mesh.awaitOutput(
+        1, "PROBLEMS\\nc +away +0 of 1 +20.* m v1 .* of 100 GB +site-absent", "site", "ls");
     mesh.operate(
         1,
         "rollout",

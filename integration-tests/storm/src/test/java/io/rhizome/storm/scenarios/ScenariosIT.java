@@ -25,7 +25,7 @@ final class ScenariosIT {
   /** The scenarios of each world, divided so that none takes much longer. */
   private static final List<String> WORLDS =
       List.of(
-          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap",
+          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap,SiteCare",
           "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews",
           "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink");
 

@@ -14,6 +14,7 @@ import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.bundle.BundleCommand;
 import io.rhizome.node.cli.certificates.CertifyCommand;
+import io.rhizome.node.cli.certificates.ReplaceAuthorityCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.doctor.LogsCommand;
@@ -138,6 +139,7 @@ final class CommandTree {
           new Verb("mesh", "top", TopCommand.class),
           new Verb("mesh", "events", EventsCommand.class),
           new Verb("mesh", "rotate-key", RotateKeyCommand.class),
+          new Verb("mesh", "replace-ca", ReplaceAuthorityCommand.class),
           new Verb("model", "pin", PinCommand.class),
           new Verb("model", "unpin", UnpinCommand.class),
           new Verb("model", "explain", ExplainCommand.class),
@@ -219,7 +221,8 @@ final class CommandTree {
                         KindRemoveCommand.class,
                         LogsCommand.class,
                         RightsCommand.class,
-                        RestartCommand.class)
+                        RestartCommand.class,
+                        ReplaceAuthorityCommand.class)
                     .contains(verb.type()))
         .filter(verb -> !TOP_LEVEL.contains(verb.type()));
   }

@@ -3,11 +3,13 @@ package io.rhizome.node.cli;
 
 import io.grpc.Status;
 import io.rhizome.client.calls.CommandLoops;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.TerminalWriter;
 import io.rhizome.node.features.pairing.PairingCode;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -107,6 +109,12 @@ public final class Main implements Runnable {
     AtomicBoolean unreachable = new AtomicBoolean();
     commands.setExecutionExceptionHandler(
         (e, command, parsed) -> {
+          // A followed log has no end, and a report has one file.
+          if (e instanceof NodeChoice.SeveralNodesException several
+              && Stream.of("--follow", "--report")
+                  .noneMatch(command.getParseResult()::hasMatchedOption)) {
+            return runOnEach(several, parsed.expandedArgs(), standardOut, standardError);
+          }
           unreachable.set(Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE);
           if (debug) {
             StringWriter trace = new StringWriter();
@@ -128,6 +136,22 @@ public final class Main implements Runnable {
     }
     out.flush();
     err.flush();
+    return status;
+  }
+
+  /** Runs a command for one node after another. A failure does not stop it. */
+  private static int runOnEach(
+      NodeChoice.SeveralNodesException several,
+      List<String> args,
+      PrintWriter out,
+      PrintWriter err) {
+    PrintWriter headings = new TerminalWriter(args.contains("--json") ? err : out);
+    int status = 0;
+    for (NodeInfo node : several.nodes()) {
+      headings.println("== " + NodeChoice.name(node));
+      headings.flush();
+      status = Math.max(status, run(out, err, several.argumentsFor(node, args)));
+    }
     return status;
   }
 

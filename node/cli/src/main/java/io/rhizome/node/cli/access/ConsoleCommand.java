@@ -43,7 +43,7 @@ public final class ConsoleCommand implements Callable<Integer> {
   private static final Duration LONGEST = Duration.ofDays(30);
 
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin NodeChoice target = new NodeChoice();
+  @Mixin NodeChoice target = NodeChoice.ofAny();
 
   @Option(
       names = "--expires",

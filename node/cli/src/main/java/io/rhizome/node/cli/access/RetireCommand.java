@@ -57,10 +57,14 @@ public final class RetireCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    return retire(spec.commandLine().getOut());
+  }
+
+  /** Retires the node, and returns the exit status. */
+  int retire(PrintWriter out) throws Exception {
     Duration limit = NodeDrain.parseTimeout(timeout);
     ResourceKey key;
     String shown;
-    PrintWriter out = spec.commandLine().getOut();
     try (PolicyView view = policy.openExcerpt()) {
       if (Revocation.finish(policy, view, name, out)) {
         return 0;

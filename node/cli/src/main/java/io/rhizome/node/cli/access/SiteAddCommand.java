@@ -16,9 +16,10 @@ import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.SitePatterns;
-import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -29,15 +30,16 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeQuery;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,7 +52,7 @@ import picocli.CommandLine.Spec;
     name = "add",
     description = {
       "Print a token for the machines of a new site, wait until they have joined, and certify them.",
-      "Stop it at any time: the token stays valid, and the same command goes on from there."
+      "Stop it at any time: the token stays valid, and the same command prints it again and goes on."
     })
 final class SiteAddCommand implements Callable<Integer> {
   private static final Duration POLL_PERIOD = Duration.ofSeconds(3);
@@ -80,23 +82,52 @@ final class SiteAddCommand implements Callable<Integer> {
   @Option(names = "--no-wait", description = "Certify the nodes that are up, and end.")
   boolean noWait;
 
+  @Option(
+      names = "--replace",
+      paramLabel = "NODE",
+      description =
+          "Retire this dead node of the site, and admit a machine with its labels and rights.")
+  @Nullable String replace;
+
+  @Option(
+      names = "--force",
+      description =
+          "With --replace: go on although the whole site is away, or the node has a model's last copy or queued results.")
+  boolean force;
+
+  @Option(names = "--dry-run", description = "Only say what would change.")
+  boolean dryRun;
+
+  /**
+   * The nodes that had run before, and were away at the start. They may be dead, so nobody waits
+   * for them.
+   */
+  private final Set<String> away = new HashSet<>();
+
   private boolean nodeIsSilent;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws Exception {
     if (nodes < 1 || site.contains(",")) {
       throw new ConfigException(
           "give one site and --nodes from 1, not '%s' and %d".formatted(site, nodes));
     }
     PrintWriter err = spec.commandLine().getErr();
-    Instant until = offerToken(err);
-    if (!Files.exists(policy.node.operator.file().resolveSibling(MeshAuthority.KEY_FILE))) {
+    if (force && replace == null) {
+      throw new ConfigException("--force needs --replace");
+    }
+    Instant until = Instant.now().plus(Expiry.after(expires));
+    int status = admit(err);
+    if (status != 0 || dryRun) {
+      return status;
+    }
+    if (!CertifyCommand.hasAuthority(policy)) {
       err.println(
-          "no ca.key lies beside the operator key, so run this again where it does to certify the nodes");
+          "no ca.key lies beside the operator key, so run this again where it does to certify the nodes; if it is lost, run `rhizome mesh replace-ca`");
       return 0;
     }
     Set<String> certified = new HashSet<>();
-    while (tryToCertify(certified, err) < nodes) {
+    while (tryToCertify(certified, err) + away.size() < nodes) {
       if (noWait) {
         err.println(
             "%d of %d nodes are certified; run this again when the others are up"
@@ -111,38 +142,155 @@ final class SiteAddCommand implements Callable<Integer> {
       Thread.sleep(POLL_PERIOD.toMillis());
     }
     deleteSpentTokens();
-    err.println("site %s is ready, with %d node(s)".formatted(site, certified.size()));
+    err.println(
+        away.isEmpty()
+            ? "site %s is ready, with %d node(s); its clients call %s"
+                .formatted(site, certified.size(), siteName())
+            : "site %s has %d node(s) up, and %d away"
+                .formatted(site, certified.size(), away.size()));
     return 0;
   }
 
+  private String siteName() {
+    return HostNames.siteName(Map.of("site", site)).orElseThrow();
+  }
+
   /**
-   * Prints a token unless an earlier one admits the missing nodes. Returns the time to wait until.
+   * Retires the node to replace, and prints a token for the missing nodes. Returns the exit status.
+   * The token is made first, so that it keeps the node's labels and rights if the command is
+   * interrupted.
    */
-  private Instant offerToken(PrintWriter err) throws IOException {
+  private int admit(PrintWriter err) throws Exception {
     TokenCreateCommand token = new TokenCreateCommand();
+    token.spec = spec;
+    token.policy = policy;
+    token.expires = expires;
+    token.limits = limits;
+    Roster.Entry dead;
+    Map<Resource, TokenBody> earlier;
+    int missing;
     try (PolicyView view = policy.open()) {
       requireSameRights(view);
-      token.uses = nodes - SiteCommand.nodesAt(site, view).size();
-      for (Map.Entry<Resource, TokenBody> earlier : SiteCommand.tokensFor(site, view).entrySet()) {
-        if (token.uses > 0 && !isSpent(earlier.getValue())) {
-          err.println(
-              "token %s still admits %d node(s); if it is lost: rhizome token rm %1$s"
-                  .formatted(earlier.getKey().key().name(), earlier.getValue().uses()));
-          token.uses -= earlier.getValue().uses();
-        }
+      dead = findDead(view, err);
+      earlier = SiteCommand.tokensFor(site, view);
+      earlier.values().removeIf(SiteAddCommand::isSpent);
+      int offered = earlier.values().stream().mapToInt(TokenBody::uses).sum();
+      int staying = SiteCommand.nodesAt(site, view).size() - (dead == null ? 0 : 1);
+      if (replace != null) {
+        nodes = Math.max(nodes, staying + (dead != null || offered > 0 ? 1 : 0));
       }
-      token.usualRights = rightsOfSite(view);
-      token.labels = labels(view.snapshot(), err);
+      missing = Math.max(0, nodes - staying);
+      token.uses = missing - offered;
+      token.usualRights = dead == null ? rightsOfSite(view) : forNewNode(dead.rights());
+      token.labels = dead == null ? labels(view.snapshot(), err) : dead.labels();
+      noteAbsent(view, dead, err);
     }
-    if (token.uses > 0) {
-      token.spec = spec;
-      token.policy = policy;
-      token.expires = expires;
-      token.limits = limits;
-      token.call();
+    if (dryRun) {
+      err.println("a token would admit %d node(s); nothing was changed".formatted(missing));
+      return 0;
+    }
+    String created = token.uses > 0 ? token.create() : null;
+    if (created != null) {
+      tokenFiles().save(created);
+    }
+    int status = dead == null ? 0 : retire(dead, err);
+    if (status == 0 && missing > 0) {
+      printToken(token, created, earlier, err);
+    }
+    return status;
+  }
+
+  private Roster.@Nullable Entry findDead(PolicyView view, PrintWriter err) {
+    if (replace == null) {
+      return null;
+    }
+    Roster.Entry dead = DeadNode.find(view, site, replace, force).orElse(null);
+    if (dead != null) {
+      err.println(
+          "%s (%s) will be retired for good; a new machine gets its labels and rights"
+              .formatted(dead.name(), dead.id().shortName()));
+      if (dryRun) {
+        RevocationEffects.ofNode(dead.id().toString(), view.requireNodes()).forEach(err::println);
+      }
+    } else if (dryRun || !Revocation.finish(policy, view, replace, err)) {
+      err.println(
+          "%s was retired before; to replace a later node of that name, give its id"
+              .formatted(replace));
+    }
+    return dead;
+  }
+
+  private int retire(Roster.Entry dead, PrintWriter err) throws Exception {
+    RetireCommand retire = new RetireCommand();
+    retire.spec = spec;
+    retire.policy = policy;
+    retire.name = dead.id().toString();
+    retire.force = force;
+    return retire.retire(err);
+  }
+
+  private void noteAbsent(PolicyView view, Roster.@Nullable Entry dead, PrintWriter err) {
+    List<String> ofSite = SiteCommand.nodesAt(site, view);
+    for (NodeInfo node : view.requireNodes()) {
+      String id = node.getNodeId();
+      if (ofSite.contains(id)
+          && !NodeChoice.isUp(node)
+          && (dead == null || !dead.id().toString().equals(id))) {
+        boolean hasRun = !node.getApiAddress().isEmpty();
+        if (hasRun) {
+          away.add(id);
+        }
+        err.println(
+            "%s %s. If it is dead: rhizome site add %s --replace %s"
+                .formatted(
+                    NodeChoice.name(node),
+                    hasRun
+                        ? "is away; if it has no certificate, run this again when it is back"
+                        : "has joined, but has not started yet",
+                    site,
+                    NodeChoice.shortId(id)));
+      }
+    }
+  }
+
+  /** Prints the new token, or else an earlier one again. Names the others. */
+  private void printToken(
+      TokenCreateCommand token,
+      @Nullable String created,
+      Map<Resource, TokenBody> earlier,
+      PrintWriter err)
+      throws IOException {
+    String text = created;
+    for (Map.Entry<Resource, TokenBody> each : earlier.entrySet()) {
+      String id = each.getKey().key().name();
+      Optional<String> saved = tokenFiles().read(id);
+      if (text == null && saved.isPresent()) {
+        text = saved.get();
+        token.uses = each.getValue().uses();
+        token.usualRights = each.getValue().rights();
+      } else {
+        err.println(
+            "token %s still admits %d node(s); %s"
+                .formatted(
+                    id,
+                    each.getValue().uses(),
+                    saved.isPresent()
+                        ? "it is in " + tokenFiles().fileOf(id)
+                        : "if it is lost: rhizome token rm " + id));
+      }
+    }
+    if (text != null) {
+      token.print(text);
       spec.commandLine().getOut().flush();
     }
-    return Instant.now().plus(Expiry.after(expires));
+  }
+
+  private SiteTokenFiles tokenFiles() {
+    return new SiteTokenFiles(policy.node.operator.file(), spec.commandLine().getErr());
+  }
+
+  private static NodeRights forNewNode(NodeRights old) {
+    return old.vote() == Vote.YES ? old : old.withVote(Vote.NO);
   }
 
   /**
@@ -169,7 +317,7 @@ final class SiteAddCommand implements Callable<Integer> {
   /** A further machine gets the rights of the site's first one, where no option names others. */
   private NodeRights rightsOfSite(PolicyView view) {
     return rightsOfNodes(view).stream()
-        .map(rights -> rights.vote() == Vote.YES ? rights : rights.withVote(Vote.NO))
+        .map(SiteAddCommand::forNewNode)
         .findFirst()
         .orElse(NodeRights.ALL);
   }
@@ -224,8 +372,10 @@ final class SiteAddCommand implements Callable<Integer> {
     if (members.stream().allMatch(node -> certified.contains(node.getNodeId()))) {
       return certified.size();
     }
-    CertifyCommand.certifyLacking(spec, policy, members.stream().map(NodeInfo::getNodeId).toList());
+    CertifyCommand.certifyLacking(
+        spec, policy, members.stream().map(NodeInfo::getNodeId).toList(), siteName());
     members.forEach(node -> certified.add(node.getNodeId()));
+    away.removeAll(certified);
     return certified.size();
   }
 
@@ -259,6 +409,7 @@ final class SiteAddCommand implements Callable<Integer> {
               .toList();
       if (!deletions.isEmpty()) {
         view.propose(deletions);
+        deletions.forEach(deletion -> tokenFiles().delete(deletion.key().name()));
       }
     }
   }

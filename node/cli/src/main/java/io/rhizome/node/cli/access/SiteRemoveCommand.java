@@ -50,6 +50,8 @@ final class SiteRemoveCommand implements Callable<Integer> {
       // The tokens go first, so that no machine joins meanwhile.
       for (Resource token : tokens) {
         view.propose(List.of(Change.delete(token.key(), token.version())));
+        new SiteTokenFiles(policy.node.operator.file(), spec.commandLine().getErr())
+            .delete(token.key().name());
         spec.commandLine().getErr().println("deleted the token " + token.key().name());
       }
     }

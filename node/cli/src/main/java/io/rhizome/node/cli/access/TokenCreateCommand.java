@@ -75,6 +75,12 @@ final class TokenCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    print(create());
+    return 0;
+  }
+
+  /** Commits a new token, and returns its text. */
+  String create() throws IOException {
     SortedMap<String, List<String>> claims = new TreeMap<>();
     labels.forEach((label, values) -> claims.put(label, List.of(values.split(",", -1))));
     byte[] secret = TokenKey.newSeed();
@@ -107,10 +113,9 @@ final class TokenCreateCommand implements Callable<Integer> {
       RightsOptions.propose(
           view,
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
-      print(key.id(), until, rights, JoinText.of(token.build()));
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
+      return JoinText.of(token.build());
     }
-    return 0;
   }
 
   /**
@@ -129,7 +134,15 @@ final class TokenCreateCommand implements Callable<Integer> {
     return sites.isEmpty() || useful.isEmpty() ? nodes : useful;
   }
 
-  private void print(String id, Instant until, NodeRights rights, String text) {
+  static String idOf(String text) {
+    return new TokenKey(JoinText.parse(text).getSecret().toByteArray()).id();
+  }
+
+  /** Prints a token that has this command's uses and rights. */
+  void print(String text) {
+    String id = idOf(text);
+    Instant until = Instant.ofEpochMilli(JoinText.parse(text).getExpiresMillis());
+    NodeRights rights = limits.applyTo(usualRights);
     var out = spec.commandLine().getOut();
     if (policy.json) {
       out.println(

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "ls", description = "List the open alerts of the mesh, and its silences.")
 final class AlertListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin NodeChoice node = new NodeChoice();
+  @Mixin NodeChoice node = NodeChoice.ofAny();
 
   @Option(names = "--json", description = "Print JSON.")
   boolean json;

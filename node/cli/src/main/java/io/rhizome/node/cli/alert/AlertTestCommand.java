@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
     description = "Send a test alert from a node to a receiver, and say whether it arrived.")
 final class AlertTestCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin NodeChoice node = new NodeChoice();
+  @Mixin NodeChoice node = NodeChoice.ofAny();
 
   @Parameters(paramLabel = "RECEIVER", description = "The name of a Receiver in policy.")
   String receiver = "";

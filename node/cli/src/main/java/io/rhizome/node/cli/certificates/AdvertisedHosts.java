@@ -48,9 +48,13 @@ final class AdvertisedHosts {
         .collect(Collectors.toSet());
   }
 
-  /** Returns whether a host is a spelling of one of the names from {@link #reservedFor}. */
+  /**
+   * Returns whether a host is a spelling of a site's name, or of one of the names from {@link
+   * #reservedFor}.
+   */
   static boolean isReserved(String host, Set<String> reserved) {
-    return HostNames.comparable(host).filter(reserved::contains).isPresent();
+    return HostNames.isSiteName(host)
+        || HostNames.comparable(host).filter(reserved::contains).isPresent();
   }
 
   private static Stream<String> main(NodeInfo node) {

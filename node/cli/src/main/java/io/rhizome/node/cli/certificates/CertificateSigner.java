@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.certificates;
 
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
@@ -13,11 +14,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Chooses the hosts of a node's certificate, and signs it with the mesh's CA. */
 final class CertificateSigner {
-  private final MeshAuthority authority;
+  private final Function<Roster.Entry, MeshAuthority> authorityOf;
   private final Map<String, NodeInfo> up;
   private final AdvertisedHosts advertised;
   private final Options options;
@@ -32,8 +34,12 @@ final class CertificateSigner {
    */
   record Options(List<String> hosts, boolean renewed, boolean needsHost) {}
 
-  CertificateSigner(MeshAuthority authority, List<NodeInfo> up, Options options, PrintWriter err) {
-    this.authority = authority;
+  CertificateSigner(
+      Function<Roster.Entry, MeshAuthority> authorityOf,
+      List<NodeInfo> up,
+      Options options,
+      PrintWriter err) {
+    this.authorityOf = authorityOf;
     this.up = up.stream().collect(Collectors.toMap(NodeInfo::getNodeId, node -> node));
     this.advertised = new AdvertisedHosts(up);
     this.options = options;
@@ -63,12 +69,13 @@ final class CertificateSigner {
 
   /** Leaves out the hosts that the CA cannot sign for. One that the operator named is an error. */
   private void removeForbidden(Roster.Entry node, Set<String> hosts) {
+    MeshAuthority authority = authorityOf.apply(node);
     for (String host : List.copyOf(hosts)) {
       if (!authority.permits(host)) {
         String refusal = authority.refusal(node.id(), host);
         if (options.hosts().contains(host)) {
           throw new ConfigException(
-              "--host: %s. To use '%s' itself, delete ca.key, run `rhizome node certify --new-authority --names %<s`, and give clients the new ca.pem"
+              "--host: %s. To use '%s' itself, change the CA: rhizome mesh replace-ca --names %<s"
                   .formatted(refusal, host));
         }
         err.println("warning: " + node.name() + ": " + refusal);
@@ -79,10 +86,13 @@ final class CertificateSigner {
 
   NodeCertificate sign(Roster.Entry node, Set<String> hosts, Renewers renewers) {
     return new NodeCertificate(
-        node.id(), NodeCertificate.requireFitting(issue(node, hosts, renewers)));
+        node.id(),
+        NodeCertificate.requireFitting(
+            issue(node, HostNames.withSiteName(hosts, node.labels()), renewers)));
   }
 
-  private String issue(Roster.Entry node, Set<String> hosts, Renewers renewers) {
+  private String issue(Roster.Entry node, List<String> hosts, Renewers renewers) {
+    MeshAuthority authority = authorityOf.apply(node);
     if (options.renewed()) {
       String pem = authority.certify(node.key(), hosts, renewers.of(node), Instant.now());
       if (authority.scope().isPresent()

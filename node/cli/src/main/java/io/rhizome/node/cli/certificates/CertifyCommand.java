@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -69,8 +70,7 @@ public final class CertifyCommand implements Callable<Integer> {
   @Option(
       names = "--new-authority",
       description =
-          "Create a CA if the mesh has none or ca.key is lost. Clients must then trust the "
-              + "new ca.pem.")
+          "Create a CA if the mesh has none, or after you have deleted a stolen ca.key. Clients fail until they have the new ca.pem; `mesh replace-ca` gives them time.")
   boolean newAuthority;
 
   @Option(
@@ -106,7 +106,8 @@ public final class CertifyCommand implements Callable<Integer> {
    * Certifies those of some nodes that have no certificate in policy, or one that no other node of
    * their site renews. They keep their hosts. Lists them on standard error.
    */
-  public static void certifyLacking(CommandSpec spec, PolicyOption policy, List<String> nodeIds)
+  public static void certifyLacking(
+      CommandSpec spec, PolicyOption policy, List<String> nodeIds, String siteName)
       throws IOException {
     CertifyCommand certify = new CertifyCommand();
     certify.spec = spec;
@@ -116,7 +117,10 @@ public final class CertifyCommand implements Callable<Integer> {
       Renewers renewers = view.renewers();
       certify.names =
           nodeIds.stream()
-              .filter(id -> DueCertificates.isLacking(view.snapshot(), renewers, NodeId.parse(id)))
+              .filter(
+                  id ->
+                      DueCertificates.isLacking(
+                          view.snapshot(), renewers, NodeId.parse(id), siteName))
               .toList();
     }
     if (!certify.names.isEmpty()) {
@@ -143,7 +147,14 @@ public final class CertifyCommand implements Callable<Integer> {
       throw new ConfigException("--allow-unconstrained needs --new-authority");
     }
     Path directory = policy.node.operator.file().resolveSibling("");
-    requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
+    AuthorityChange change = new AuthorityChange(directory);
+    if (!change.isUnderWay()) {
+      requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
+    } else if (newAuthority) {
+      throw new ConfigException(
+          "the CA is being changed already; run `rhizome mesh replace-ca --finish`, or first delete "
+              + change.nextDirectory());
+    }
     try (PolicyView view = policy.open()) {
       List<NodeInfo> up = view.requireNodes().stream().filter(NodeChoice::isUp).toList();
       HostRecords records = new HostRecords(view.snapshot(), view::propose);
@@ -153,21 +164,8 @@ public final class CertifyCommand implements Callable<Integer> {
                   .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
                   .toList()
               : chosen(view, up);
-      MeshAuthority authority =
-          newAuthority && !Files.exists(directory.resolve(MeshAuthority.KEY_FILE))
-              ? new NewAuthority(
-                      directory,
-                      Stream.concat(
-                              scopeNames.stream(),
-                              hosts.stream().map(host -> host.replaceFirst("^\\*\\.", "")))
-                          .toList(),
-                      allowUnconstrained,
-                      spec.commandLine().getErr())
-                  .create(view.snapshot(), askForStatus(up))
-              : MeshAuthority.loadOrCreate(directory, view::authorityChain);
-      if (due) {
-        DueCertificates.requirePresentAuthority(view.snapshot(), authority);
-      }
+      Function<Roster.Entry, MeshAuthority> authority =
+          change.isUnderWay() ? change.signers() : onlyAuthority(directory, view, up);
       List<CertificateBatches.Request> requests = new ArrayList<>();
       for (Resource admission : chosen) {
         Roster.Entry node = EntryBody.parse(admission.key(), admission.body());
@@ -195,6 +193,42 @@ public final class CertifyCommand implements Callable<Integer> {
       }
       return 0;
     }
+  }
+
+  /** Loads or makes the CA that signs for all nodes. */
+  private Function<Roster.Entry, MeshAuthority> onlyAuthority(
+      Path directory, PolicyView view, List<NodeInfo> up) throws IOException {
+    MeshAuthority authority =
+        newAuthority && !Files.exists(directory.resolve(MeshAuthority.KEY_FILE))
+            ? createAuthority(directory, view, up)
+            : MeshAuthority.loadOrCreate(directory, view::authorityChain);
+    if (due) {
+      DueCertificates.requirePresentAuthority(view.snapshot(), authority);
+    }
+    return node -> authority;
+  }
+
+  private MeshAuthority createAuthority(Path directory, PolicyView view, List<NodeInfo> up)
+      throws IOException {
+    PrintWriter err = spec.commandLine().getErr();
+    if (Files.exists(directory.resolve(MeshAuthority.CERTIFICATE_FILE))
+        || !view.snapshot().list(NodeCertificate.KIND).isEmpty()) {
+      err.println(
+          "warning: within seconds, clients with the old ca.pem will refuse these nodes; `rhizome mesh replace-ca` changes a CA with a time in which both work");
+    }
+    List<String> named =
+        Stream.concat(
+                scopeNames.stream(), hosts.stream().map(host -> host.replaceFirst("^\\*\\.", "")))
+            .toList();
+    return new NewAuthority(directory, named, allowUnconstrained, err)
+        .create(view.snapshot(), askForStatus(up));
+  }
+
+  /** Returns whether the key of a CA lies beside the operator's. */
+  public static boolean hasAuthority(PolicyOption policy) {
+    Path directory = policy.node.operator.file().resolveSibling("");
+    return Files.exists(directory.resolve(MeshAuthority.KEY_FILE))
+        || new AuthorityChange(directory).isUnderWay();
   }
 
   private Set<NodeId> findDue(PolicyView view, List<NodeInfo> up, HostRecords records) {
@@ -251,8 +285,9 @@ public final class CertifyCommand implements Callable<Integer> {
     } else if (Files.exists(key) == newAuthority) {
       throw new ConfigException(
           newAuthority
-              ? "%s: the CA key already exists; omit --new-authority".formatted(key)
-              : "%s: no such file; run this on the operator's machine, where `rhizome mesh init --hosts` wrote it beside operator.key. Only if the mesh has no authority, make one with --new-authority"
+              ? "%s: the CA key already exists; omit --new-authority, or change the CA with `rhizome mesh replace-ca`"
+                  .formatted(key)
+              : "%s: no such file; run this on the operator's machine, where `rhizome mesh init --hosts` wrote it beside operator.key. If it is lost, run `rhizome mesh replace-ca`. Only if the mesh has no authority, make one with --new-authority"
                   .formatted(key));
     }
   }

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
@@ -29,6 +30,11 @@ final class DueCertificates {
 
   /** Keeps a timer that still has an old key from moving the mesh back to that CA. */
   static void requirePresentAuthority(PolicySnapshot policy, MeshAuthority own) {
+    if (NodeCertificate.authorityIn(policy).isEmpty()
+        && !policy.list(NodeCertificate.KIND).isEmpty()) {
+      throw new ConfigException(
+          "the CA is being changed; run this where `rhizome mesh replace-ca` has made the directory ca-next. If that is lost, `rhizome node certify` returns all nodes to this CA");
+    }
     X500Principal present = NodeCertificate.authorityIn(policy).orElse(own.name());
     if (!present.equals(own.name())) {
       throw new ConfigException(
@@ -46,13 +52,20 @@ final class DueCertificates {
         && policy.get(NodeCertificate.KIND, status.getNodeId()).isEmpty();
   }
 
-  /** Returns whether policy has no certificate of a node, or one that lacks renewers. */
-  static boolean isLacking(PolicySnapshot policy, Renewers renewers, NodeId node) {
-    return policy
-        .get(NodeCertificate.KIND, node.toString())
-        .map(issued -> HostTerms.of(NodeCertificate.parse(node, issued.body()).decode()))
-        .map(terms -> renewers.areLacking(node, terms.map(HostTerms::renewers).orElse(List.of())))
-        .orElse(true);
+  /**
+   * Returns whether policy has no certificate of a node, or one that lacks renewers or this name of
+   * its site.
+   */
+  static boolean isLacking(PolicySnapshot policy, Renewers renewers, NodeId node, String siteName) {
+    Resource issued = policy.get(NodeCertificate.KIND, node.toString()).orElse(null);
+    if (issued == null) {
+      return true;
+    }
+    X509Certificate certificate = NodeCertificate.parse(node, issued.body()).decode();
+    Optional<HostTerms> terms = HostTerms.of(certificate);
+    return renewers.areLacking(node, terms.map(HostTerms::renewers).orElse(List.of()))
+        || !HostNames.includes(
+            terms.map(series -> series.first().get(0)).orElse(certificate), siteName);
   }
 
   /**
@@ -82,7 +95,10 @@ final class DueCertificates {
       NodeId id = NodeId.parse(issued.key().name());
       X509Certificate certificate = NodeCertificate.parse(id, issued.body()).decode();
       // A CA is replaced after a theft, and an absent node may be the stolen one.
-      boolean ofOldAuthority = !authority.equals(Optional.of(certificate.getIssuerX500Principal()));
+      boolean ofOldAuthority =
+          authority
+              .filter(present -> !present.equals(certificate.getIssuerX500Principal()))
+              .isPresent();
       if (ofOldAuthority ? up.contains(id.toString()) : PortCertificate.isDue(certificate, now)) {
         due.add(id);
       }

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes the CA of {@code node certify --new-authority}.
+ * Makes the CA of {@code node certify --new-authority} or {@code mesh replace-ca}.
  *
  * @param directory the place of its files, where the former CA's certificate may still lie
  * @param named the hosts, domains and ranges that the operator names now
@@ -34,6 +34,12 @@ import java.util.Optional;
 record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintWriter err) {
   /** Makes the CA, with constraints unless a node that is up could not show its certificates. */
   MeshAuthority create(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
+      throws IOException {
+    return createIn(directory, policy, up);
+  }
+
+  /** Like {@link #create}, but leaves the former CA's files as they are. */
+  MeshAuthority createIn(Path target, PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
       throws IOException {
     Optional<NameScope> former =
         MeshAuthority.certificateIn(directory).flatMap(NameScope::in).or(() -> scopeIn(policy));
@@ -48,13 +54,13 @@ record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintW
         err.println(
             "warning: %s runs an earlier release, so the new CA may sign for any name; to limit it, upgrade all nodes and replace it again"
                 .formatted(answer.name()));
-        return MeshAuthority.loadOrCreate(directory);
+        return MeshAuthority.loadOrCreate(target);
       }
     }
     NameScope scope = scope(former, policy, up.stream().map(NodeAnswer::node).toList());
     err.println("the new CA signs only for " + scope);
     err.flush();
-    return MeshAuthority.create(directory, scope);
+    return MeshAuthority.create(target, scope);
   }
 
   /** Without the former certificate, a protected mesh or a node with terms suggests a scope. */

@@ -36,7 +36,7 @@ public final class EventsCommand implements Callable<Integer> {
 
   @Spec CommandSpec spec = CommandSpec.create();
 
-  @Mixin NodeChoice node = new NodeChoice();
+  @Mixin NodeChoice node = NodeChoice.ofAny();
 
   @Mixin HistoryOptions history = new HistoryOptions();
 

@@ -83,6 +83,9 @@ public final class StatusCommand implements Callable<Integer> {
             status.getStableName()
                 + (lacking.isEmpty() ? "" : " (the certificate does not name " + lacking + ")"));
       }
+      if (status.hasSiteName()) {
+        table.row("site's name", status.getSiteName());
+      }
       if (status.getRelaysCount() > 0) {
         table.row(
             "relays",

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.options;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +21,54 @@ public final class NodeChoice {
   @Option(
       names = "--on",
       paramLabel = "NODE",
-      description = "The target node: a name, id or id prefix (default: --node).")
+      description =
+          "The target node: a name, id or id prefix, or a label such as site=berlin for its nodes in turn (default: --node).")
   @Nullable String on;
+
+  private boolean anyWillDo;
+
+  /** Tells that {@code --on} selects several nodes, so that the command is to run once for each. */
+  public static final class SeveralNodesException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+    private final String selector;
+    private final transient List<NodeInfo> nodes;
+
+    private SeveralNodesException(String selector, List<NodeInfo> nodes) {
+      super(
+          "--on %s selects several nodes; name one of %s"
+              .formatted(
+                  selector,
+                  nodes.stream().map(NodeChoice::name).collect(Collectors.joining(", "))));
+      this.selector = selector;
+      this.nodes = nodes;
+    }
+
+    public List<NodeInfo> nodes() {
+      return nodes;
+    }
+
+    /** Returns a command's arguments with one node in place of the selector. */
+    public String[] argumentsFor(NodeInfo node, List<String> given) {
+      String[] words = given.toArray(String[]::new);
+      for (int i = 1; i < words.length; i++) {
+        if (words[i].equals("--on=" + selector)) {
+          words[i] = "--on=" + node.getNodeId();
+        } else if (words[i - 1].equals("--on")) {
+          words[i] = node.getNodeId();
+        }
+      }
+      return words;
+    }
+  }
+
+  /**
+   * Returns the choice of a command that all nodes of a site answer alike, and that so runs once.
+   */
+  public static NodeChoice ofAny() {
+    NodeChoice choice = new NodeChoice();
+    choice.anyWillDo = true;
+    return choice;
+  }
 
   /** True if {@code --on} was given. */
   public boolean isNamed() {
@@ -34,8 +81,16 @@ public final class NodeChoice {
       return node.connect();
     }
     try (NodeClient entry = node.connect()) {
-      List<NodeInfo> known = entry.nodes();
-      return node.connectTo(choose(known, on));
+      List<NodeInfo> chosen =
+          NodesChoice.choose(entry.nodes(), on).stream()
+              .sorted(Comparator.comparing(NodeChoice::name))
+              .toList();
+      if (chosen.size() > 1 && !anyWillDo) {
+        throw new SeveralNodesException(on, chosen);
+      }
+      // A command that connects again, as to follow a log, stays with its node.
+      on = chosen.get(0).getNodeId();
+      return node.connectTo(chosen.get(0));
     }
   }
 
@@ -50,6 +105,12 @@ public final class NodeChoice {
             : named;
     if (found.size() == 1) {
       return found.get(0);
+    }
+    if (found.isEmpty()
+        && known.stream().anyMatch(info -> text.equals(info.getLabelsMap().get("site")))) {
+      throw new ConfigException(
+          "no node '%s' is known here, but a site is; --on site=%<s selects its nodes"
+              .formatted(text));
     }
     String choices =
         (found.isEmpty() ? known : found)

@@ -44,7 +44,7 @@ record JoinBinding(String mesh, String clients) {
     return List.of(
         "it listens on all interfaces; its client ports speak TLS, and need the mesh's API keys"
             + " unless policy opens them",
-        "to let clients verify it with ca.pem, start it and have an operator run: rhizome node certify "
+        "clients verify it with ca.pem once it runs and is certified, which `rhizome site add` does by itself; after another token, have an operator run: rhizome node certify "
             + name);
   }
 }

@@ -11,6 +11,7 @@ import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.pairing.CodeRedeemer;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
@@ -35,6 +36,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -52,7 +54,7 @@ import picocli.CommandLine.Spec;
     name = "join",
     description = {
       "Add this machine to a mesh, with a pairing code or a token.",
-      "With a code, the node goes where a plain `rhizome up` finds it, and starts at once. With a token, it goes into DIR."
+      "With a code, the node goes where a plain `rhizome up` finds it, and starts at once. With a token, it goes into DIR. If DIR has that node already, the command succeeds."
     })
 public final class JoinCommand implements Callable<Integer> {
   /** The entries that an interrupted join leaves, and the one that a new file system has. */
@@ -78,7 +80,11 @@ public final class JoinCommand implements Callable<Integer> {
               + "--service: /var/lib/rhizome/node).")
   @Nullable String place;
 
-  @Option(names = "--name", paramLabel = "NAME", description = "The node's name.")
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description =
+          "The node's name (default: its site and a letter, such as ship-1-a, or else the host's name).")
   String name = "";
 
   @Option(
@@ -123,6 +129,11 @@ public final class JoinCommand implements Callable<Integer> {
           "Run the node as a systemd service, now and after every boot. Needs root with a token.")
   boolean service;
 
+  @Option(
+      names = "--no-upgrades",
+      description = "Do not let the mesh's operators upgrade the program on this machine.")
+  boolean noUpgrades;
+
   /** The token that the code has given. It serves again if the node's name is taken. */
   private @Nullable JoinToken redeemed;
 
@@ -150,13 +161,17 @@ public final class JoinCommand implements Callable<Integer> {
       SystemdService systemd = SystemdService.of(givenDir);
       // Checked first, because joining uses up the token.
       systemd.requireAvailable();
-      requireUnusedDirectory(systemd.directory());
-      requireFreePorts();
-      SystemdService.createParent(systemd.directory());
-      if (join(systemd.directory())) {
-        out.println("the service reads its proxy from " + systemd.keepProxy(System.getenv()));
+      if (hasJoined(systemd.directory())) {
+        systemd.startUnlessRunning();
+      } else {
+        requireUnusedDirectory(systemd.directory());
+        requireFreePorts();
+        SystemdService.createParent(systemd.directory());
+        if (join(systemd.directory())) {
+          out.println("the service reads its proxy from " + systemd.keepProxy(System.getenv()));
+        }
+        systemd.start();
       }
-      systemd.start();
       out.println("the service " + systemd.unit() + " runs, and starts at every boot");
       out.println("read its log with: journalctl -u " + systemd.unit());
       return 0;
@@ -166,7 +181,7 @@ public final class JoinCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "missing DIR; give a directory or --service");
     }
-    if (join(dir)) {
+    if (!hasJoined(dir) && join(dir)) {
       out.println("it reaches the mesh through a proxy, so keep HTTPS_PROXY set whenever it runs");
     }
     if (recorded) {
@@ -222,11 +237,12 @@ public final class JoinCommand implements Callable<Integer> {
         new JoinClient(identity, joinToken, new Tunnels(System.getenv(), runtime), runtime)
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
+    noteUpgrades(joined.response());
     return new PairedMachine.Admitted(
         joined.seed(),
         seeds(joinToken, joined),
         joined.response().getProxiedNeedKeys(),
-        joined.response().getAllowsUpgrades());
+        !noUpgrades && joined.response().getAllowsUpgrades());
   }
 
   /** Returns the main address of each seed, and the address that has worked. */
@@ -238,20 +254,72 @@ public final class JoinCommand implements Callable<Integer> {
         .toList();
   }
 
+  /** Returns true if an earlier run has made this node. Throws if the directory has another. */
+  private boolean hasJoined(Path dir) throws IOException {
+    Path settings = dir.resolve(NodeConfig.FILE);
+    if (!Files.exists(settings)) {
+      return false;
+    }
+    String text = readToken();
+    JoinToken joinToken = text.isEmpty() ? null : JoinText.parse(text);
+    NodeConfig config = NodeConfig.load(settings, System.getenv(), new TreeMap<>());
+    Optional<String> difference =
+        noUpgrades && config.allowUpgrades()
+            ? Optional.of("it has the setting upgrades.allow")
+            : EarlierJoin.findDifference(
+                config, joinToken, name, joinToken == null ? labels : claims(joinToken));
+    if (difference.isPresent()) {
+      throw new ConfigException(
+          "%s is a node already, but %s; join with another directory, or first run `rhizome leave %1$s`"
+              .formatted(dir, difference.get()));
+    }
+    spec.commandLine()
+        .getOut()
+        .println(
+            "already joined as %s (%s); its settings stay"
+                .formatted(config.name(), NodeSealing.nodeId(config.data())));
+    return true;
+  }
+
+  /** Asks under one name after another. */
+  private JoinClient.Joined requestAdmission(
+      JoinClient client, List<String> names, Map<String, String> claims) throws IOException {
+    int last = names.size() - 1;
+    for (int i = 0; ; ) {
+      try {
+        return client.join(names.get(i), claims, spec.commandLine().getErr()::println);
+      } catch (JoinClient.RefusedException e) {
+        if (i == last) {
+          throw e;
+        }
+        // A seed gives no reason if it has not yet heard of the node that has just taken the name.
+        i = e.isNameTaken() ? i + 1 : last;
+      }
+    }
+  }
+
   /** Returns true if the node has joined through a proxy. */
   private boolean join(Path dir) throws IOException, InterruptedException {
     String advertised = advertisedHost();
-    JoinToken joinToken = JoinText.parse(token.equals("-") ? readLine() : token);
+    String text = readToken();
+    if (text.isEmpty() && token.equals("-")) {
+      throw new ConfigException("no token on standard input");
+    }
+    JoinToken joinToken = JoinText.parse(text);
     requireUnusedDirectory(dir);
     Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
-    String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
-    PrintWriter err = spec.commandLine().getErr();
+    Map<String, String> claims = claims(joinToken);
+    List<String> names =
+        name.isEmpty()
+            ? MachineName.candidates(claims.get("site"), identity.nodeId())
+            : List.of(name);
     NodeRuntime runtime = NodeRuntime.system();
     Tunnels tunnels = new Tunnels(System.getenv(), runtime);
     JoinClient.Joined joined =
-        new JoinClient(identity, joinToken, tunnels, runtime)
-            .join(nodeName, claims(joinToken), line -> err.println(line));
-    saveEnrollments(dir, joined.response(), identity);
+        requestAdmission(new JoinClient(identity, joinToken, tunnels, runtime), names, claims);
+    // An interrupted run may have been admitted under another of the names.
+    String admitted = saveEnrollments(dir, joined.response(), identity);
+    String nodeName = name.isEmpty() ? admitted : name;
     JoinBinding binding =
         JoinBinding.choose(advertised, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
@@ -261,6 +329,7 @@ public final class JoinCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     binding.advice(nodeName).forEach(out::println);
+    noteUpgrades(joined.response());
     return tunnels.isTunnelled(joined.seed());
   }
 
@@ -292,22 +361,27 @@ public final class JoinCommand implements Callable<Integer> {
         });
   }
 
-  private static String readLine() throws IOException {
+  private void noteUpgrades(JoinResponse response) {
+    if (!noUpgrades && response.getAllowsUpgrades()) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              "the mesh's operators may upgrade the program on this machine; to forbid that, set upgrades.allow to false");
+    }
+  }
+
+  private String readToken() throws IOException {
+    if (!token.equals("-")) {
+      return token;
+    }
     String line =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-    if (line == null) {
-      throw new ConfigException("no token on standard input");
-    }
-    return line.trim();
+    return line == null ? "" : line.trim();
   }
 
   /** Accepts an absent or empty directory, or one left by an interrupted join. */
   static void requireUnusedDirectory(Path dir) throws IOException {
-    if (Files.exists(dir.resolve(NodeConfig.FILE))) {
-      throw new ConfigException(
-          "%s is a node already; start it with `rhizome up %<s`, or join with another directory"
-              .formatted(dir));
-    }
+
     if (Files.isDirectory(dir)) {
       try (var entries = Files.list(dir)) {
         if (entries.anyMatch(entry -> !HARMLESS_ENTRIES.contains(entry.getFileName().toString()))) {
@@ -335,7 +409,8 @@ public final class JoinCommand implements Callable<Integer> {
     return claims;
   }
 
-  private static void saveEnrollments(Path dir, JoinResponse response, Identity identity)
+  /** Stores the mesh's members, and returns this node's name among them. */
+  private static String saveEnrollments(Path dir, JoinResponse response, Identity identity)
       throws IOException {
     Enrollments enrollments =
         Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
@@ -353,6 +428,7 @@ public final class JoinCommand implements Callable<Integer> {
         PolicyCopyFile.copyIn(policy),
         response.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),
         PolicyImage.EMPTY);
+    return enrollments.name(identity.nodeId()).orElseThrow();
   }
 
   private String yaml(
@@ -367,7 +443,7 @@ public final class JoinCommand implements Callable<Integer> {
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
             seeds,
             response.getProxiedNeedKeys(),
-            response.getAllowsUpgrades())
+            !noUpgrades && response.getAllowsUpgrades())
         .text();
   }
 }

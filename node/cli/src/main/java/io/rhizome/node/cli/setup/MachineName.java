@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.RecoveryCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -10,6 +11,8 @@ import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the name of a node from the name of its host. */
 public final class MachineName {
@@ -35,6 +38,27 @@ public final class MachineName {
   /** Returns the name for this machine. */
   public static String ofThisHost() {
     return of(hostName());
+  }
+
+  /**
+   * Returns the names that a joining node tries in turn: {@code ship-1-a} to {@code ship-1-h} at a
+   * site, and else the host's name, with such a letter if it is taken. The last one ends in the
+   * node's id, and so is free.
+   */
+  static List<String> candidates(@Nullable String site, NodeId id) {
+    String base = site == null ? ofThisHost() : of(site.replace('.', '-'));
+    return Stream.of(
+            site == null ? "" : "-a",
+            "-b",
+            "-c",
+            "-d",
+            "-e",
+            "-f",
+            "-g",
+            "-h",
+            "-" + id.shortName())
+        .map(base::concat)
+        .toList();
   }
 
   /** Turns {@code Zoë's MacBook.local} into {@code zoe-s-macbook}. */

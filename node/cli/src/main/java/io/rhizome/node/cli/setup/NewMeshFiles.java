@@ -6,6 +6,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.DefaultPlacement;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
@@ -207,7 +208,11 @@ public final class NewMeshFiles {
     for (int i = 0; i < founders.size(); i++) {
       Roster.Entry node = founders.get(i);
       String pem =
-          authority.certify(node.key(), List.of(hosts.get(i)), renewers.of(node), Instant.now());
+          authority.certify(
+              node.key(),
+              HostNames.withSiteName(List.of(hosts.get(i)), node.labels()),
+              renewers.of(node),
+              Instant.now());
       new NodeCertificate(node.id(), NodeCertificate.requireFitting(pem))
           .write(dir.resolve(nodeName(i + 1)));
     }

@@ -108,4 +108,13 @@ final class SystemdService {
   void start() throws IOException, InterruptedException {
     new SystemdUnit(unit(), false).start(directory().resolve(NodeConfig.FILE), new TreeMap<>());
   }
+
+  /** Like {@link #start}, but does not interrupt a node that runs. */
+  void startUnlessRunning() throws IOException, InterruptedException {
+    SystemdUnit service = new SystemdUnit(unit(), false);
+    if (!service.property("SubState").equals("running")
+        || !service.property("UnitFileState").equals("enabled")) {
+      start();
+    }
+  }
 }

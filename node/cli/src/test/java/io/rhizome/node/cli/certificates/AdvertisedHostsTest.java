@@ -10,8 +10,10 @@ import io.rhizome.node.keys.Roster;
 import io.rhizome.v1.NodeInfo;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AdvertisedHostsTest {
@@ -58,5 +60,28 @@ class AdvertisedHostsTest {
                 other.id().toString()))
         .allMatch(host -> AdvertisedHosts.isReserved(host, reserved));
     assertThat(AdvertisedHosts.isReserved("printer.local", reserved)).isFalse();
+  }
+
+  @Test
+  void eachSiteHasItsOwnValidNameWhichNoNodeCanClaim() {
+    List<String> names =
+        Stream.of(
+                "ship-1",
+                "Ship-1",
+                "ship_1",
+                "ship.1",
+                "ship--1",
+                "ship-",
+                "s".repeat(62),
+                "s".repeat(63))
+            .map(site -> HostNames.siteName(Map.of("site", site)).orElseThrow())
+            .toList();
+
+    assertThat(names)
+        .startsWith("rhizome-at-ship-1.local")
+        .doesNotHaveDuplicates()
+        .allMatch(name -> name.matches("[a-z0-9-]{1,62}[a-z0-9]\\.local"))
+        .allMatch(
+            name -> AdvertisedHosts.isReserved(name.toUpperCase(Locale.ROOT) + ".", Set.of()));
   }
 }
