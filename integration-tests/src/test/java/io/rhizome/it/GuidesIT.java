@@ -241,7 +241,7 @@ final class GuidesIT {
     List<Terminal> joining = new ArrayList<>(aboard);
     reader
         .replace("/usr/lib/rhizome/examples", "deploy/models")
-        .skip("^rhizome upgrade .*NEW", "`deploy/bench upkeep` makes later releases")
+        .insteadOf("^rhizome upgrade .*NEW", this::upgrade)
         .replace("better.onnx", "deploy/models/digits-small.onnx")
         .before(
             "^export RHIZOME_NODE",
@@ -304,6 +304,17 @@ final class GuidesIT {
 
     assertThat(follow("own-model")).containsPattern("(?m)digit.*: 7$");
     assertThat(Files.readAllLines(home.resolve("scored.csv"))).hasSize(41);
+  }
+
+  /** Types the command with a later release in place of its package. */
+  private String upgrade(String command) throws IOException {
+    try (LaterReleases releases = LaterReleases.install(Checkout.find())) {
+      return type(
+          command.replaceFirst("\\S*NEW\\S*", releases.pack(releases.next(), ".tar").toString()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException(e);
+    }
   }
 
   private String repeat(String command, String awaited) {

@@ -36,8 +36,6 @@ final class LastReleaseUpgradeIT {
   private static final int SHIP = 2;
   private static final Duration LIMIT = Duration.ofMinutes(6);
 
-  
-
   @Test
   void upgradesUnderItsOwnLoaderAndGoesBack(@TempDir Path dir) throws Exception {
     Checkout checkout = Checkout.find();
@@ -47,7 +45,7 @@ final class LastReleaseUpgradeIT {
         LocalMesh mesh =
             LocalMesh.createWith(
                 checkout, launcher, 1, PortPlan.free(2, new Random()), "--sites", "hq")) {
-      
+
       try {
         mesh.useQuickJit();
         mesh.startAll();
@@ -76,87 +74,95 @@ final class LastReleaseUpgradeIT {
   }
 
   /** The steps of the test, in a mesh that has the release {@code last} installed. */
-private record Fleet(LocalMesh mesh, String last) {
-private void crashesTakeTheShipBackAndSpareTheOffice() throws Exception {
-    NodeProcess ship = mesh.node(SHIP);
-    for (int crash = 0; crash < 3; crash++) {
+  private record Fleet(LocalMesh mesh, String last) {
+    private void crashesTakeTheShipBackAndSpareTheOffice() throws Exception {
+      NodeProcess ship = mesh.node(SHIP);
+      for (int crash = 0; crash < 3; crash++) {
+        awaitAtShip("proving");
+        // A crash counts once the release has noted that it serves.
+        String noted = "probation\\.\\w+\\.0\\.%d\\.(?!stopped).*".formatted(crash);
+        await(
+            () -> {
+              try (Stream<Path> files = Files.list(ship.directory().resolve("releases"))) {
+                return files.anyMatch(file -> String.valueOf(file.getFileName()).matches(noted));
+              }
+            });
+        ProcessHandle first = ProcessHandle.of(ship.pid()).orElseThrow();
+        Stream.concat(Stream.of(first), first.descendants())
+            .filter(process -> process.info().command().orElse("").endsWith("/java"))
+            .forEach(ProcessHandle::destroyForcibly);
+        assertThat(ship.awaitExit(LIMIT)).isNotZero();
+        mesh.restart(SHIP);
+      }
+      await(() -> status().contains("exited three times"));
+      assertThat(versionOf(SHIP)).isEqualTo(last);
+      assertThat(mesh.node(OFFICE).directory().resolve("releases")).doesNotExist();
+    }
+
+    private void aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits() throws Exception {
+      assertThat(applyTenant("early").err()).contains("not recorded for --prune");
+      mesh.operate(OFFICE, "upgrade", "resume");
       awaitAtShip("proving");
-      ProcessHandle first = ProcessHandle.of(ship.pid()).orElseThrow();
-      Stream.concat(Stream.of(first), first.descendants())
-          .filter(process -> process.info().command().orElse("").endsWith("/java"))
-          .forEach(ProcessHandle::destroyForcibly);
-      assertThat(ship.awaitExit(LIMIT)).isNotZero();
-      mesh.restart(SHIP);
+      mesh.operate(SHIP, "node", "pause");
+      mesh.operate(OFFICE, "upgrade", "undo", "--no-wait");
+      awaitAtShip("it is paused");
+
+      mesh.operate(SHIP, "node", "resume");
+      assertThat(mesh.operate(OFFICE, "upgrade", "undo").out())
+          .contains("2 of 2 nodes are rid of it");
+      assertThat(versionOf(SHIP)).isEqualTo(last);
     }
-    await(() -> status().contains("exited three times"));
-    assertThat(versionOf(SHIP)).isEqualTo(last);
-    assertThat(mesh.node(OFFICE).directory().resolve("releases")).doesNotExist();
-  }
 
-  private void aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits() throws Exception {
-    assertThat(applyTenant("early").err()).contains("not recorded for --prune");
-    mesh.operate(OFFICE, "upgrade", "resume");
-    awaitAtShip("proving");
-    mesh.operate(SHIP, "node", "pause");
-    mesh.operate(OFFICE, "upgrade", "undo", "--no-wait");
-    awaitAtShip("it is paused");
+    private void bothUpgrade(String version) throws Exception {
+      mesh.operate(OFFICE, "upgrade", "resume");
+      await(() -> status().contains("completed"));
+      assertThat(mesh.operate(OFFICE, "node", "restart", "--on", "site=ship").out())
+          .contains("restarted");
+      assertThat(List.of(versionOf(OFFICE), versionOf(SHIP))).containsOnly(version);
+    }
 
-    mesh.operate(SHIP, "node", "resume");
-    assertThat(mesh.operate(OFFICE, "upgrade", "undo").out())
-        .contains("2 of 2 nodes are rid of it");
-    assertThat(versionOf(SHIP)).isEqualTo(last);
-  }
+    private void bothGoBackWithWhatTheNewReleaseWrote() throws Exception {
+      assertThat(applyTenant("late").err()).isEmpty();
+      mesh.operate(OFFICE, "upgrade", "undo", "--no-wait");
+      await(() -> status().contains("2 of 2 nodes are rid of it"));
 
-  private void bothUpgrade(String version) throws Exception {
-    mesh.operate(OFFICE, "upgrade", "resume");
-    await(() -> status().contains("completed"));
-    assertThat(mesh.operate(OFFICE, "node", "restart", "--on", "site=ship").out())
-        .contains("restarted");
-    assertThat(List.of(versionOf(OFFICE), versionOf(SHIP))).containsOnly(version);
-  }
+      RealMesh.repeatUntilDone(() -> mesh.tryToOperate(SHIP, "key", "create", "afterwards"));
+      mesh.awaitHolder("echo", SHIP);
+      for (int node : List.of(OFFICE, SHIP)) {
+        assertThat(versionOf(node)).isEqualTo(last);
+        assertThat(mesh.operateInOwnProcess(node, "policy", "ls").out())
+            .contains("Tenant/late", "afterwards");
+        assertThat(mesh.tryToOperate(node, "status", "--json").out())
+            .doesNotContain("state-lost", "upgrade-failed", "policy-refused");
+      }
+    }
 
-  private void bothGoBackWithWhatTheNewReleaseWrote() throws Exception {
-    assertThat(applyTenant("late").err()).isEmpty();
-    mesh.operate(OFFICE, "upgrade", "undo", "--no-wait");
-    await(() -> status().contains("2 of 2 nodes are rid of it"));
+    private Command applyTenant(String name) throws Exception {
+      Path files = Files.createDirectories(mesh.directory().resolve("git"));
+      Files.writeString(
+          files.resolve(name + ".yaml"),
+          "{kind: Tenant, name: %s, spec: {rate: 5}}".formatted(name));
+      return mesh.operate(OFFICE, "apply", "-f", files.toString());
+    }
 
-    RealMesh.repeatUntilDone(() -> mesh.tryToOperate(SHIP, "key", "create", "afterwards"));
-    mesh.awaitHolder("echo", SHIP);
-    for (int node : List.of(OFFICE, SHIP)) {
-      assertThat(versionOf(node)).isEqualTo(last);
-      assertThat(mesh.operateInOwnProcess(node, "policy", "ls").out())
-          .contains("Tenant/late", "afterwards");
-      assertThat(mesh.tryToOperate(node, "status", "--json").out())
-          .doesNotContain("state-lost", "upgrade-failed", "policy-refused");
+    private String versionOf(int node) throws IOException {
+      return LaterReleases.versionOf(mesh.node(node));
+    }
+
+    private String status() throws Exception {
+      return mesh.tryToOperate(OFFICE, "upgrade", "status").out();
+    }
+
+    private void awaitAtShip(String text) {
+      await(() -> mesh.tryToOperate(SHIP, "upgrade", "status").out().contains(text));
+    }
+
+    private static void await(Callable<Boolean> condition) {
+      Awaitility.await()
+          .pollInSameThread()
+          .pollInterval(Duration.ofSeconds(1))
+          .atMost(LIMIT)
+          .until(condition);
     }
   }
-
-  private Command applyTenant(String name) throws Exception {
-    Path files = Files.createDirectories(mesh.directory().resolve("git"));
-    Files.writeString(
-        files.resolve(name + ".yaml"), "{kind: Tenant, name: %s, spec: {rate: 5}}".formatted(name));
-    return mesh.operate(OFFICE, "apply", "-f", files.toString());
-  }
-
-  private String versionOf(int node) throws IOException {
-    return LaterReleases.versionOf(mesh.node(node));
-  }
-
-  private String status() throws Exception {
-    return mesh.tryToOperate(OFFICE, "upgrade", "status").out();
-  }
-
-  private void awaitAtShip(String text) {
-    await(() -> mesh.tryToOperate(SHIP, "upgrade", "status").out().contains(text));
-  }
-
-  private static void await(Callable<Boolean> condition) {
-    Awaitility.await()
-        .pollInSameThread()
-        .pollInterval(Duration.ofSeconds(1))
-        .atMost(LIMIT)
-        .until(condition);
-  }
-
-}
 }

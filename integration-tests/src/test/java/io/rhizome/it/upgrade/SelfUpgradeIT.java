@@ -2,6 +2,7 @@
 package io.rhizome.it.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
@@ -15,10 +16,16 @@ import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanMesh;
 import io.rhizome.it.wan.WanNode;
 import io.rhizome.it.wan.WanSite;
+import java.io.IOException;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
@@ -283,6 +290,70 @@ final class SelfUpgradeIT {
       StoredMeshIT.await(job).until(() -> rest.done(job) == JOB_ITEMS);
       StoredMeshIT.assertEachItemHasOneResult(rest, job, JOB_ITEMS);
     }
+  }
+
+  @Test
+  void waitsForItsWindowAndItsOwnerAndGoesBackWhenRequestsFail() throws Exception {
+    Checkout checkout = Checkout.find();
+    try (LaterReleases releases = LaterReleases.install(checkout);
+        LocalMesh mesh = LocalMesh.create(checkout, 1)) {
+      try {
+        waitAndFail(releases, mesh);
+      } catch (Exception | AssertionError e) {
+        System.out.println(mesh.logTails());
+        throw e;
+      }
+    }
+  }
+
+  private static void waitAndFail(LaterReleases releases, LocalMesh mesh) throws Exception {
+    install(releases, mesh.node(1));
+    mesh.startAll();
+    mesh.operate(
+        1, "model", "push", example(releases), "--name=digits", "--postprocess=softmax topk(1)");
+    assertThat(mesh.operate(1, "node", "restart").out()).contains("restarted");
+    String installed = LaterReleases.versionOf(mesh.node(1));
+    String archive = releases.pack(releases.next(), ".tar").toString();
+    Callable<String> status = () -> mesh.tryToOperate(1, "upgrade", "status", "--json").out();
+    LocalTime now = LocalTime.now(ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES);
+    RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(1));
+
+    mesh.operate(
+        1,
+        "upgrade",
+        archive,
+        "--no-wait",
+        "--window=" + now.plusHours(2) + "-" + now.plusHours(3));
+    await(() -> status.call().contains("daily window"));
+    mesh.operate(1, "node", "pause");
+    mesh.operate(
+        1,
+        "upgrade",
+        archive,
+        "--no-wait",
+        "--trial=2m",
+        "--window=" + now + "-" + now.plusHours(2));
+    await(() -> status.call().contains("it is paused"));
+    mesh.operate(1, "node", "resume");
+    await(() -> status.call().contains("COMPLETED"));
+
+    // The model overflows on these values, which stands in for a release that breaks it.
+    byte[] failing =
+        "{\"inputs\": [{\"name\": \"pixels\", \"datatype\": \"FP32\", \"shape\": [1, 1, 8, 8], \"data\": %s}]}"
+            .formatted(Collections.nCopies(64, "3e38"))
+            .getBytes(StandardCharsets.UTF_8);
+    assertThatThrownBy(() -> rest.infer("digits", failing)).hasMessageContaining("answered 500");
+    await(
+        () -> {
+          assertThatThrownBy(() -> rest.infer("digits", failing)).isInstanceOf(IOException.class);
+          return Files.exists(mesh.node(1).directory().resolve("releases/failed.requests"));
+        });
+    await(
+        () ->
+            status.call().contains("most requests")
+                && LaterReleases.versionOf(mesh.node(1)).equals(installed));
+    StoredMeshIT.await("the metric")
+        .until(() -> rest.get("/metrics").contains("rhizome_upgrade_failed 1"));
   }
 
   private static String example(LaterReleases releases) {

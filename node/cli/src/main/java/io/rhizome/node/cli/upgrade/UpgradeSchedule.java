@@ -30,11 +30,13 @@ final class UpgradeSchedule {
   private UpgradeSchedule() {}
 
   /**
-   * Replaces shares by the names of present sites, if any site is away. Nodes cannot choose so
-   * themselves, because they differ on who is present.
+   * Replaces shares by the names of present sites, if any site is away or paused. Nodes cannot
+   * choose so themselves, because they differ on who is present.
    */
   static ArrayNode amongPresentSites(ArrayNode waves, List<FleetNode> fleet) {
-    Set<String> present = sitesOf(fleet.stream().filter(FleetNode::present));
+    Set<String> present =
+        sitesOf(
+            fleet.stream().filter(node -> node.present() && !node.labels().containsKey("paused")));
     if (present.equals(sitesOf(fleet.stream()))) {
       return waves;
     }
