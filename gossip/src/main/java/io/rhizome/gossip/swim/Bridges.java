@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,7 @@ final class Bridges {
   private final LeafUpdates leafUpdates;
   private SiteTree tree = SiteTree.NONE;
   private @Nullable Peer called;
+  private List<Peer> alsoCalled = List.of();
   private long heartbeatNanos;
   private long churn;
 
@@ -79,11 +81,15 @@ final class Bridges {
 
   /** True if pings to the member are heartbeats. */
   boolean isCalled(Peer peer) {
-    return peer == called;
+    return peer == called || alsoCalled.contains(peer);
   }
 
-  /** Finds this node's place in the tree, and starts the probes that are due. Call each second. */
-  void review(long now, Prober prober) {
+  /**
+   * Finds this node's place in the tree, and starts the probes that are due. Call each second.
+   *
+   * @param further the members to call beside the parent, if some sites do not reach each other
+   */
+  void review(long now, List<Peer> further, Prober prober) {
     SiteTree before = tree;
     tree =
         table.sites().wasEverMetered()
@@ -95,7 +101,8 @@ final class Bridges {
       before.children().forEach(child -> open(now, child));
     }
     Peer next = chooseCalled();
-    if (next != called) {
+    if (next != called || !further.equals(alsoCalled)) {
+      alsoCalled = further;
       called = next;
       heartbeatNanos = now;
     }
@@ -103,10 +110,12 @@ final class Bridges {
       churn = table.usable().churn();
       heartbeatNanos = Math.min(heartbeatNanos, now + CATCH_UP_NANOS);
     }
-    if (next != null && now - heartbeatNanos >= 0) {
+    if (now - heartbeatNanos >= 0) {
       heartbeatNanos = now + HEARTBEAT_NANOS;
-      open(now, next);
-      prober.probe(now, next);
+      for (Peer peer : Stream.concat(Stream.ofNullable(next), further.stream()).toList()) {
+        open(now, peer);
+        prober.probe(now, peer);
+      }
     }
     closeUnused(now, prober);
   }
@@ -122,7 +131,7 @@ final class Bridges {
       Peer peer = bridge.peer;
       if (!peer.metered || !peer.status.usable() || peer.isSuspectedBy(self)) {
         open.remove(peer.id);
-      } else if (peer != called
+      } else if (!isCalled(peer)
           && now - bridge.calledNanos >= OVERDUE_NANOS
           && prober.probe(now, peer)) {
         open.remove(peer.id);

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.gossip.coordinate.Vivaldi;
+import io.rhizome.gossip.swim.members.LinkDelay;
 import io.rhizome.gossip.swim.members.MemberTable;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.Probe;
@@ -28,8 +29,6 @@ import java.util.function.Predicate;
  * probes that cross metered links.
  */
 final class FailureDetector {
-  /** The least time after which TCP on Linux sends a lost packet again. */
-  private static final long RETRANSMISSION_NANOS = 200_000_000L;
 
   /** The expected number of members that immediately probe a new suspect. */
   private static final int VERIFIERS = 32;
@@ -56,6 +55,7 @@ final class FailureDetector {
   private final Vivaldi vivaldi;
   private final Bridges bridges;
   private final SiteWatch siteWatch;
+  private final LinkState linkState;
   private long nextDeadPingNanos;
   private long nextMeteredDeadPingNanos;
 
@@ -68,7 +68,9 @@ final class FailureDetector {
       AntiEntropy antiEntropy,
       RelaySelector relaySelector,
       Bridges bridges,
+      LinkState linkState,
       long nowNanos) {
+    this.linkState = linkState;
     this.config = config;
     this.self = self;
     this.random = random;
@@ -132,7 +134,7 @@ final class FailureDetector {
    */
   void reviewMetered(long now, SwimOutput out) {
     siteWatch.review(now, out);
-    bridges.review(now, probes::start);
+    bridges.review(now, linkState.bridged(), probes::start);
     if (bridges.tree().isRoot() && now - nextMeteredDeadPingNanos >= 0) {
       nextMeteredDeadPingNanos = now + config.deadProbeIntervalNanos();
       // A member that can only dial out has to make contact itself.
@@ -182,7 +184,9 @@ final class FailureDetector {
   void onAck(long now, PacketSource from, Message.Ack ack, SwimOutput out) {
     bridges.onAck(from.id(), ack.nonce());
     Probe probe = probes.find(ack.nonce());
-    if (probe != null) {
+    if (probe == null) {
+      linkState.onOtherAck(now, from, ack.nonce(), out);
+    } else {
       table.sites().onHeard(now, probe.peer);
       if (from.id().equals(probe.peer.id)) {
         probes.onAnswered(now, probe);
@@ -192,6 +196,10 @@ final class FailureDetector {
               .ifPresent(
                   nanos -> onRoundTrip(probe.peer, sent, nanos, from.link(), ack.coordinate()));
         }
+        if (!probe.peer.link.answeredSince(probe.startedNanos)) {
+          probe.peer.delay().onProbe(ack.nonce() != probe.nonce);
+        }
+        linkState.onAnswer(probe.peer);
         relaySelector.onAnswer();
         sender.onAnswer(from.link());
         table.links().onAnswer(now, probe.peer, from.link(), out);
@@ -219,6 +227,7 @@ final class FailureDetector {
   private void onRoundTrip(
       Peer peer, long sentNanos, long nanos, PacketSource.Link link, Coordinate theirs) {
     peer.coordinate = theirs;
+    peer.delay().onRoundTrip(nanos);
     if (link == PacketSource.Link.DATAGRAM) {
       vivaldi.observe(peer.id, theirs, nanos);
     }
@@ -242,7 +251,7 @@ final class FailureDetector {
   static long withoutOutage(long knownNanos, long sampleNanos) {
     return knownNanos < 0
         ? sampleNanos
-        : Math.min(sampleNanos, 2 * knownNanos + RETRANSMISSION_NANOS);
+        : Math.min(sampleNanos, 2 * knownNanos + LinkDelay.RETRANSMISSION_NANOS);
   }
 
   private void recordRoundTrip(Peer peer, long sentNanos, long nanos) {
@@ -329,6 +338,9 @@ final class FailureDetector {
 
     @Override
     public void askOthers(Probe probe) {
+      if (probe.ofDistant) {
+        return;
+      }
       Peer peer = probe.peer;
       boolean open = sender.isOpen(now, peer);
       if (peer.metered && open && probe.pings() != METERED_HELP_PING) {
@@ -381,12 +393,24 @@ final class FailureDetector {
       if (helper != null) {
         health.improve();
         table.links().onRelayed(now, probe, helper, out);
+        missed(probe);
+      }
+    }
+
+    /** A near member that is out of reach is probed again anyway. */
+    private void missed(Probe probe) {
+      if (linkState.onMissed(probe) && probe.peer.metered) {
+        probes.start(now, probe.peer);
       }
     }
 
     @Override
     public void failed(Probe probe, boolean heard) {
       silent(probe);
+      missed(probe);
+      if (probe.ofDistant || linkState.leavesToNeighbours(probe.peer)) {
+        return;
+      }
       // A node that has no near member to hear from must still tell the metered ones.
       boolean soleWitness = table.nearCount() <= 2 && table.usable().meteredCount() > 0;
       table.suspectMember(now, probe.peer, heard || soleWitness || probe.peer.metered, out);

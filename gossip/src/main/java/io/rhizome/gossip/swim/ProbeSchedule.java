@@ -157,12 +157,18 @@ final class ProbeSchedule {
     }
   }
 
-  /** Probes that member now, unless it is being probed. Returns false if too many are. */
+  /**
+   * Probes that member now, unless it is being probed, or gets hellos instead. Returns false if too
+   * many are.
+   */
   boolean start(long now, Peer peer) {
     return start(now, peer, peer.metered ? MAX_ACTIVE_METERED : MAX_ACTIVE);
   }
 
   private boolean start(long now, Peer peer, int maxActive) {
+    if (peer.isDistant() && !peer.metered) {
+      return true;
+    }
     int alike = 0;
     for (Probe running : active.values()) {
       if (running.peer == peer) {
@@ -258,7 +264,7 @@ final class ProbeSchedule {
     }
     while (!order.isEmpty()) {
       Peer peer = table.get(order.remove(order.size() - 1));
-      if (peer != null && peer.status.usable() && !peer.metered) {
+      if (peer != null && peer.status.usable() && !peer.metered && !peer.isDistant()) {
         return peer;
       }
     }

@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link RecordVerifier} checks signatures.
  *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.
  *   <li>{@link Bridges} takes their place across metered links.
+ *   <li>{@link LinkState} finds ways to the members that are out of direct reach.
  *   <li>{@link SeedContact} joins the mesh.
  *   <li>{@link RelaySelector} picks relays if this node cannot be reached directly.
  * </ul>
@@ -85,6 +86,7 @@ public final class Swim {
   private FailureDetector detector;
   private GossipSchedule schedule;
   private Bridges bridges;
+  private LinkState linkState;
   private OlderMembers older;
 
   private SiteLinks links = SiteLinks.ONE_SITE;
@@ -150,9 +152,20 @@ public final class Swim {
     table.sites().setLinks(links);
     bridges = new Bridges(self, own, random, table, sender);
     dissemination.onUpdate(this::onUpdate);
+    linkState = new LinkState(self, own, random, table, sender, this::spreadLinks, now);
+    dissemination.onNews(linkState::onNews);
     detector =
         new FailureDetector(
-            config, self, random, table, sender, antiEntropy, relaySelector, bridges, now);
+            config,
+            self,
+            random,
+            table,
+            sender,
+            antiEntropy,
+            relaySelector,
+            bridges,
+            linkState,
+            now);
     schedule = new GossipSchedule(config, random, table, sender, dissemination, antiEntropy, now);
     alone = true;
     dueNanos = now;
@@ -304,6 +317,7 @@ public final class Swim {
     } else {
       answers.flush();
     }
+    linkState.onPacket(nowNanos, from.id(), out);
     forwardUpdates(nowNanos, table.get(from.id()));
   }
 
@@ -387,6 +401,11 @@ public final class Swim {
       }
       seeds.onTick(nowNanos, table, bridges.tree(), own, out);
       detector.onTick(nowNanos, out);
+      linkState.onTick(nowNanos, peer -> detector.probe(nowNanos, peer), out);
+      Peer partner = linkState.takeSyncPartner(nowNanos, random);
+      if (partner != null) {
+        sender.to(nowNanos, partner, out).send(List.of(antiEntropy.summary(partner)));
+      }
       table.onTick(nowNanos, suspect -> challenge(nowNanos, suspect, out), out);
       rejoinIfAlone(nowNanos);
       refuteIfIsolated(nowNanos, out);
@@ -412,7 +431,7 @@ public final class Swim {
     if (table.sites().wasEverMetered()) {
       next = Math.min(next, reviewNanos); // Until then, the ticks of the probes are often enough.
     }
-    return table.nextDeadlineNanos(bridges.nextDeadlineNanos(next));
+    return table.nextDeadlineNanos(bridges.nextDeadlineNanos(linkState.nextDeadlineNanos(next)));
   }
 
   /** The membership as of now; the same object until something changes. */
@@ -493,7 +512,7 @@ public final class Swim {
       return;
     }
     sender
-        .to(now, suspect, out)
+        .to(now, linkState.nextHop(suspect), out)
         .send(List.of(new Message.Challenge(suspect.id, suspect.incarnation())));
   }
 
@@ -516,6 +535,15 @@ public final class Swim {
       long now, Message.Challenge challenge, PacketPacker answers, SwimOutput out) {
     if (challenge.target().equals(self)) {
       refute(now, challenge.incarnation(), answers, out);
+      return;
+    }
+    // The sender does not reach the suspect. The pause ends any loop while lists differ.
+    Peer suspect = linkState.isSparse() ? table.get(challenge.target()) : null;
+    if (suspect != null && suspect.incarnation() > challenge.incarnation()) {
+      answers.add(new Message.Statement(suspect.alive()));
+    } else if (suspect != null && now - suspect.lastChallengedNanos >= REVIEW_NANOS) {
+      suspect.lastChallengedNanos = now;
+      sender.to(now, linkState.nextHop(suspect), out).send(List.of(challenge));
     }
   }
 
@@ -615,6 +643,11 @@ public final class Swim {
       seeds.onAlone(now);
     }
     alone = nowAlone;
+  }
+
+  private void spreadLinks(SignedRecord labels) {
+    spreadOwnRecord(labels);
+    ownChanges++;
   }
 
   private void spreadOwnRecord(SignedRecord record) {

@@ -6,6 +6,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.swim.port.PacketSource;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.swim.port.SwimOutput;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the reachability and round-trip time of members, and decides when a change appears in the
@@ -29,6 +30,21 @@ public final class LinkTracker {
   /** Records a direct ack. */
   public void onAnswer(long now, Peer peer, PacketSource.Link link, SwimOutput out) {
     peer.link.onAnswer(now, link);
+    setWay(peer, null, -1, out);
+  }
+
+  /**
+   * Sets what the lists of links say of a member that is no neighbour.
+   *
+   * @param byLists null if this node's own probes decide
+   * @param rttNanos the round trip of the way; -1 if there is none
+   */
+  public void setWay(Peer peer, @Nullable Reachability byLists, long rttNanos, SwimOutput out) {
+    peer.byLists = byLists;
+    if (Math.abs(rttNanos - peer.wayRttNanos) > Math.max(0, peer.wayRttNanos / 8)) {
+      peer.wayRttNanos = rttNanos;
+      changes++;
+    }
     publishReachability(peer, out);
   }
 
@@ -83,7 +99,7 @@ public final class LinkTracker {
   }
 
   private void publishReachability(Peer peer, SwimOutput out) {
-    Reachability current = peer.link.reachability();
+    Reachability current = peer.byLists == null ? peer.link.reachability() : peer.byLists;
     if (!current.equals(peer.shownReachability)) {
       peer.shownReachability = current;
       usable.onReachability(peer);

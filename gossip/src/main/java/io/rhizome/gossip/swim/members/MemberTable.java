@@ -16,10 +16,13 @@ import io.rhizome.gossip.swim.records.RecordFormat;
 import io.rhizome.gossip.swim.records.SignedRecord;
 import io.rhizome.gossip.swim.records.SuspectMessage;
 import io.rhizome.gossip.swim.spread.Dissemination;
+import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +74,7 @@ public final class MemberTable {
   private final LinkTracker links;
   private final SiteMap sites;
   private final Set<Peer> watched = new LinkedHashSet<>();
+  private final Set<Peer> announcers = new LinkedHashSet<>();
   private final MemberTombstones tombstones = new MemberTombstones();
   private final RecentSenders recentSenders = new RecentSenders();
   private final UnconfirmedSuspicions unconfirmed = new UnconfirmedSuspicions();
@@ -113,6 +117,19 @@ public final class MemberTable {
   /** The alive and suspect members. */
   public UsableMembers usable() {
     return usable;
+  }
+
+  /** Returns the lists of links that usable members announce. */
+  public SortedMap<NodeId, LinkList> linkLists() {
+    SortedMap<NodeId, LinkList> lists = new TreeMap<>();
+    announcers.removeIf(peer -> peer.records.links() == null);
+    for (Peer peer : announcers) {
+      LinkList list = peer.records.links();
+      if (list != null && peer.status.usable()) {
+        lists.put(peer.id, list);
+      }
+    }
+    return lists;
   }
 
   /** The reachability and round-trip times of the members. */
@@ -478,6 +495,9 @@ public final class MemberTable {
       counters.recordsRejected++;
       return;
     }
+    if (peer.records.links() != null) {
+      announcers.add(peer);
+    }
     usable.onRecordsChanged(peer);
     spread(record, replaced);
   }
@@ -542,6 +562,7 @@ public final class MemberTable {
     // Ends the probes and the bridge that still refer to the member.
     peer.status = peer.status.usable() ? Status.DEAD : peer.status;
     peers.remove(peer);
+    announcers.remove(peer);
     usable.remove(peer);
     sites.remove(peer);
     updateWatched(peer);

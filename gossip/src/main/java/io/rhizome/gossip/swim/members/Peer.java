@@ -57,6 +57,17 @@ public final class Peer {
   /** The reachability published in the view. */
   public Reachability shownReachability = Reachability.DIRECT;
 
+  /**
+   * The reachability by the lists of links, if this node leaves it to the member's neighbours to
+   * probe it; otherwise null. Only {@link LinkTracker} changes it.
+   */
+  @Nullable Reachability byLists;
+
+  /** The round trip of the way that the lists give; -1 if they give none. */
+  long wayRttNanos = -1;
+
+  private @Nullable LinkDelay delay;
+
   /** The index in {@link UsableMembers}; -1 if the member is not usable. */
   public int usableIndex = -1;
 
@@ -88,6 +99,19 @@ public final class Peer {
     this.incarnation = alive.version();
     this.contact = contact;
     this.sinceNanos = nowNanos;
+  }
+
+  /** True if the member is out of direct reach in a sparse mesh, so that others watch it. */
+  public boolean isDistant() {
+    return byLists != null;
+  }
+
+  /** The measurements of the direct link. They take memory only from their first use. */
+  public LinkDelay delay() {
+    if (delay == null) {
+      delay = new LinkDelay();
+    }
+    return delay;
   }
 
   /** The newest incarnation seen. */
@@ -155,12 +179,13 @@ public final class Peer {
   @SuppressWarnings("ReferenceEquality") // An equal value that is new only costs a new entry.
   public Member member(Interner interner) {
     Reachability reachability = status.usable() ? shownReachability : Reachability.NONE;
+    long roundTripNanos = wayRttNanos < 0 ? rttNanos : wayRttNanos;
     Member last = shown;
     if (last == null
         || !records.hasState(last.state())
         || last.status() != status
         || last.incarnation() != incarnation
-        || last.rttNanos() != rttNanos
+        || last.rttNanos() != roundTripNanos
         || last.reachability() != reachability
         || last.coordinate() != coordinate) {
       contact = interner.intern(contact);
@@ -171,7 +196,7 @@ public final class Peer {
               status,
               incarnation,
               state,
-              rttNanos,
+              roundTripNanos,
               reachability,
               coordinate,
               interner.intern(contact.relaying()),

@@ -75,6 +75,20 @@ public final class PeerLink {
     return now - streamSeenNanos <= withinNanos;
   }
 
+  /** True if the member has answered the latest probe directly. */
+  public boolean isNeighbour() {
+    return hasEverAnswered() && answeredNanos >= silentNanos;
+  }
+
+  public boolean hasEverAnswered() {
+    return answeredNanos != NEVER;
+  }
+
+  /** True if the latest probe got no direct ack. */
+  public boolean isSilent() {
+    return silentNanos > answeredNanos;
+  }
+
   public boolean answeredSince(long nanos) {
     return answeredNanos >= nanos;
   }

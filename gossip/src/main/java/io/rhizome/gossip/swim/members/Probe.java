@@ -39,6 +39,13 @@ public final class Probe {
   public final long nonce;
 
   public final long startedNanos;
+
+  /** True if the member was known to be out of direct reach, so that its silence means nothing. */
+  public final boolean ofDistant;
+
+  /** The member's incarnation when the probe began. */
+  public final long incarnation;
+
   private final int bootEpoch;
   private final long timeoutNanos;
   private final long endNanos;
@@ -85,6 +92,8 @@ public final class Probe {
     this.peer = peer;
     this.nonce = of(nonce);
     this.startedNanos = now;
+    this.ofDistant = peer.isDistant();
+    this.incarnation = peer.incarnation();
     this.bootEpoch = peer.epoch();
     this.timeoutNanos = timeoutNanos;
     this.endNanos = now + Math.max(lengthNanos, 6 * timeoutNanos);

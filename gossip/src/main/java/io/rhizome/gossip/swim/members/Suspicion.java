@@ -101,6 +101,11 @@ public final class Suspicion {
     sinceNanos = Math.max(sinceNanos, nanos);
   }
 
+  /** True if a member that is alive should have refuted by now. */
+  public boolean isOverdue(long nowNanos) {
+    return nowNanos - sinceNanos >= shortestNanos;
+  }
+
   boolean isExpired(long nowNanos) {
     return nowNanos - expiryNanos() >= 0;
   }

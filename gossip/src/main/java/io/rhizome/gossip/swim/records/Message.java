@@ -87,8 +87,8 @@ public sealed interface Message {
   }
 
   /**
-   * Asks a suspect to refute a suspicion. Needs no signature, because it is sent only to the
-   * suspect and is not evidence.
+   * Asks a suspect to refute a suspicion. Needs no signature, because it is not evidence. In a
+   * sparse mesh, members pass it on towards the suspect.
    *
    * @param target the suspect
    * @param incarnation the suspected incarnation

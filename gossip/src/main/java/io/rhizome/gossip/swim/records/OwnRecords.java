@@ -10,6 +10,7 @@ import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.Coordinate;
+import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -42,6 +43,7 @@ public final class OwnRecords {
   private OwnerRecords published = new OwnerRecords();
   private NodeState state;
   private List<NodeId> relays = List.of();
+  private @Nullable LinkList links;
   private SignedRecord alive;
   private long incarnation;
   private long lastVersion;
@@ -101,6 +103,10 @@ public final class OwnRecords {
     return state.labels().getOrDefault("site", "");
   }
 
+  public List<NodeId> relays() {
+    return relays;
+  }
+
   public boolean dialsOutOnly() {
     return !relays.isEmpty();
   }
@@ -134,6 +140,12 @@ public final class OwnRecords {
       compactTombstones(records);
     }
     return records;
+  }
+
+  /** Signs the labels with a list of links, or without one. */
+  public SignedRecord publishLinks(@Nullable LinkList list) {
+    links = list;
+    return signLabels();
   }
 
   /** Signs an alive record with the given relays. */
@@ -256,8 +268,15 @@ public final class OwnRecords {
         self, RecordKey.ALIVE, incarnation, RecordFormat.alive(contact()), authority);
   }
 
+  /** The list of links gets the room that the other labels leave. */
   private SignedRecord signLabels() {
-    return sign(RecordKey.LABELS, RecordFormat.labels(floor, state.labels()));
+    NavigableMap<String, String> labels = new TreeMap<>(state.labels());
+    labels.remove(LinkList.LABEL);
+    int room = RecordFormat.roomForLabel(labels, LinkList.LABEL);
+    if (links != null && room >= 2) {
+      labels.put(LinkList.LABEL, links.encode(room));
+    }
+    return sign(RecordKey.LABELS, RecordFormat.labels(floor, labels));
   }
 
   private SignedRecord sign(RecordKey key, Bytes value) {

@@ -4,6 +4,7 @@ package io.rhizome.gossip.swim.records;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.port.Interner;
+import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -25,6 +26,7 @@ public final class OwnerRecords {
   private SignedRecord[] records = NONE;
   private long floor;
   private long hash;
+  private @Nullable LinkList links;
   private @Nullable NodeState state;
 
   /** True if the record is newer than the stored one and not below the floor. */
@@ -35,6 +37,11 @@ public final class OwnerRecords {
 
   public boolean has(RecordKey key) {
     return find(key) >= 0;
+  }
+
+  /** The links that the owner announces; null if it announces none. */
+  public @Nullable LinkList links() {
+    return links;
   }
 
   public int size() {
@@ -50,9 +57,10 @@ public final class OwnerRecords {
   public @Nullable SignedRecord put(SignedRecord record) {
     SignedRecord replaced;
     if (record.key().kind() == RecordKey.Kind.LABELS) {
-      long newFloor = RecordFormat.readLabels(record.value()).floor();
+      RecordFormat.Labels read = RecordFormat.readLabels(record.value());
+      links = LinkList.decode(read.labels().get(LinkList.LABEL));
       replaced = insert(record);
-      raiseFloor(newFloor);
+      raiseFloor(read.floor());
     } else {
       if (record.value().size() > 0) {
         RecordFormat.readModel(record.key(), record.value());

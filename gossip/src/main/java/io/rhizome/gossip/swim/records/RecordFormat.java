@@ -87,6 +87,11 @@ public final class RecordFormat {
     return Bytes.of(out.array());
   }
 
+  /** Returns the bytes that are left for the value of a further label. */
+  static int roomForLabel(SortedMap<String, String> labels, String name) {
+    return SignedRecord.MAX_VALUE_BYTES - labels(0, labels).size() - (1 + utf8(name).length + 2);
+  }
+
   static Labels readLabels(Bytes value) {
     return read(
         value,

@@ -39,6 +39,13 @@ public final class Dissemination {
   private final LazyPush lazyPush = new LazyPush();
   private BiConsumer<Message, NodeId> listener = (update, author) -> {};
 
+  private Consumer<Message> flood = update -> {};
+
+  /** Reports everything that is new to this node. A record that is not urgent is reported by id. */
+  public void onNews(Consumer<Message> receiver) {
+    flood = receiver;
+  }
+
   /** Reports each update that is spread from now on, with the member that signed it. */
   public void onUpdate(BiConsumer<Message, NodeId> listener) {
     this.listener = listener;
@@ -46,6 +53,7 @@ public final class Dissemination {
 
   public void add(SuspectMessage suspectMessage) {
     pushed.add(suspectMessage);
+    flood.accept(new Message.Suspect(suspectMessage));
     listener.accept(new Message.Suspect(suspectMessage), suspectMessage.source());
   }
 
@@ -81,8 +89,10 @@ public final class Dissemination {
     }
     if (isUrgent(record)) {
       pushed.add(record);
+      flood.accept(new Message.Statement(record));
     } else {
       announce.accept(record);
+      flood.accept(new Message.Have(List.of(record.id())));
     }
   }
 

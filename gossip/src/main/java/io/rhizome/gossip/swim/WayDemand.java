@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.Probe;
+import io.rhizome.gossip.swim.ways.LinkList.Need;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Decides from the results of probes whether this node asks for lists of links. A crash, a
+ * partition or a NAT is no reason, so a mesh in which all reach all announces nothing.
+ */
+final class WayDemand {
+  /** The probes in a row without a direct ack after which a link counts as missing. */
+  private static final int MISSES = 3;
+
+  /** A large mesh leaves a few broken links to the helpers of its probes. */
+  private static final int MEMBERS_PER_MISSING_LINK = 32;
+
+  /** From this round trip on, a way around a link may be clearly faster. */
+  private static final long SLOW_NANOS = 100_000_000;
+
+  /** A need outlasts its reason by this time, so that lists do not come and go. */
+  private static final long HOLD_NANOS = 60_000_000_000L;
+
+  private final MemberTable table;
+  private final Map<Peer, Misses> missed = new LinkedHashMap<>();
+  private final Set<Peer> slow = new LinkedHashSet<>();
+  private long answeredMembers;
+  private Need need = Need.NONE;
+  private long neededNanos;
+
+  /**
+   * The probes of one member since its last direct ack.
+   *
+   * @param incarnation its incarnation at the start of the latest
+   * @param alive true if a helper got an ack to the latest, or the member refuted just before it
+   * @param heard true if other members were heard during the latest
+   */
+  private record Misses(int count, long incarnation, boolean alive, boolean heard) {}
+
+  WayDemand(MemberTable table) {
+    this.table = table;
+  }
+
+  /** Records a direct ack, before the member's link has it. */
+  void onAnswer(Peer peer) {
+    answeredMembers += peer.link.hasEverAnswered() ? 0 : 1;
+    missed.remove(peer);
+    if (isSlow(peer)) {
+      slow.add(peer);
+    }
+  }
+
+  private static boolean isSlow(Peer peer) {
+    return !peer.metered && peer.delay().isConfirmed() && peer.delay().nanos() >= SLOW_NANOS;
+  }
+
+  /**
+   * Records a probe without a direct ack.
+   *
+   * @return true if the member is alive, and another probe should confirm that its link is missing
+   */
+  boolean onMissed(Probe probe, boolean heard) {
+    Peer peer = probe.peer;
+    boolean relayed = probe.relayedBy() != null;
+    if (relayed && peer.dialsOutOnly()) {
+      missed.remove(peer);
+      return false;
+    }
+    Misses before = missed.get(peer);
+    if (before == null
+        || before.incarnation() >>> Integer.SIZE != probe.incarnation >>> Integer.SIZE) {
+      before = new Misses(0, probe.incarnation, false, heard);
+    }
+    boolean alive = relayed || (heard && probe.incarnation > before.incarnation());
+    int count = Math.min(MISSES, before.count() + 1);
+    missed.put(peer, new Misses(count, probe.incarnation, alive, heard));
+    return alive && count < MISSES;
+  }
+
+  /**
+   * Returns the need. {@code relayed} are the members to which the lists give a way with relays.
+   */
+  Need review(long now, List<Peer> relayed) {
+    Need found = find(relayed);
+    if (found.compareTo(need) >= 0 || now - neededNanos >= HOLD_NANOS) {
+      need = found;
+      neededNanos = now;
+    }
+    return need;
+  }
+
+  private Need find(List<Peer> relayed) {
+    missed.keySet().removeIf(peer -> table.get(peer.id) != peer || peer.link.isNeighbour());
+    Set<Peer> hidden = new LinkedHashSet<>(relayed);
+    int strangers = 0;
+    for (Map.Entry<Peer, Misses> entry : missed.entrySet()) {
+      Peer peer = entry.getKey();
+      Misses misses = entry.getValue();
+      if (peer.status.usable() && !peer.isDistant()) {
+        if (misses.alive() && misses.count() == MISSES) {
+          hidden.add(peer);
+        }
+        strangers += misses.heard() && !peer.metered && !peer.link.hasEverAnswered() ? 1 : 0;
+      }
+    }
+    long metered = hidden.stream().filter(peer -> peer.metered).count();
+    if (metered * MEMBERS_PER_MISSING_LINK >= table.usableCount()) {
+      return Need.ALL;
+    }
+    // In a large sparse mesh, a new node would hardly ever draw a helper that it reaches.
+    if ((hidden.size() - metered) * MEMBERS_PER_MISSING_LINK >= table.nearCount()
+        || strangers >= MISSES + 2 * answeredMembers) {
+      return Need.NEAR;
+    }
+    return hasMuchSlowerLink() ? Need.SPEED : Need.NONE;
+  }
+
+  private boolean hasMuchSlowerLink() {
+    slow.removeIf(peer -> !peer.status.usable() || !isSlow(peer));
+    long slowestNanos = slow.stream().mapToLong(peer -> peer.delay().nanos()).max().orElse(0);
+    if (slowestNanos > 0) {
+      for (Peer peer : table.usable()) {
+        if (!peer.metered && peer.link.isNeighbour() && peer.delay().nanos() < slowestNanos / 2) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim.ways;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Reachability;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Node 0 chooses ways. */
+final class WayChoiceTest {
+  private static final long MILLI = 1_000_000;
+  private static final long SECOND = 1_000 * MILLI;
+
+  private final Map<Integer, Map<Integer, LinkList.Link>> listed = new TreeMap<>();
+  private final WayChoice choice = new WayChoice();
+  private long version;
+  private long nowNanos;
+
+  private static NodeId id(int node) {
+    byte[] bytes = new byte[NodeId.BYTES];
+    bytes[0] = (byte) node;
+    return NodeId.of(bytes);
+  }
+
+  private static Way way(int peer, Integer... relays) {
+    return new Way(Stream.of(relays).map(WayChoiceTest::id).toList(), id(peer));
+  }
+
+  private Map<Integer, LinkList.Link> linksOf(int node) {
+    return listed.computeIfAbsent(node, first -> new TreeMap<>());
+  }
+
+  private void claim(int from, int to, int millis, boolean metered) {
+    linksOf(from).put(to, new LinkList.Link(LinkList.keyOf(id(to)), millis * MILLI, metered));
+  }
+
+  private void line(int millis, int... nodes) {
+    for (int i = 1; i < nodes.length; i++) {
+      claim(nodes[i - 1], nodes[i], millis, false);
+      claim(nodes[i], nodes[i - 1], millis, false);
+    }
+  }
+
+  private MembershipView view() {
+    List<Member> members = new ArrayList<>();
+    Endpoint address = new Endpoint("host", 7700);
+    listed.forEach(
+        (node, links) -> {
+          String label =
+              new LinkList(LinkList.Need.NEAR, false, List.copyOf(links.values())).encode(700);
+          NodeState state =
+              new NodeState(
+                  address, address, "", new TreeMap<>(Map.of(LinkList.LABEL, label)), List.of());
+          members.add(
+              new Member(
+                  id(node),
+                  Member.Status.ALIVE,
+                  1,
+                  state,
+                  -1,
+                  links.containsKey(0) ? Reachability.DIRECT : Reachability.NONE,
+                  null));
+        });
+    return MembershipView.ofSorted(id(0), ++version, members);
+  }
+
+  private @Nullable Way choose(int peer) {
+    return choice.choose(nowNanos, view(), id(peer), any -> true);
+  }
+
+  @Test
+  void aLiarCanNeitherInventALinkNorMakeOneFaster() {
+    line(10, 0, 1, 2, 9);
+    line(1, 0, 3);
+    claim(3, 9, 0, false);
+    assertThat(choose(9)).isEqualTo(way(9, 1, 2));
+    claim(9, 3, 100, false);
+    assertThat(choose(9)).isEqualTo(way(9, 1, 2));
+  }
+
+  @Test
+  void aRelayThatDropsIsAvoidedOnAllItsLinksForGrowingTimes() {
+    line(1, 0, 1, 9);
+    line(1, 0, 2, 1, 3, 9);
+    line(50, 0, 4, 5, 9);
+    for (int seconds : new int[] {15, 30, 60}) {
+      assertThat(choose(9)).isEqualTo(way(9, 1));
+      choice.onFailed(nowNanos, way(9, 1));
+      nowNanos += seconds * SECOND - 1;
+      assertThat(choose(9)).isEqualTo(way(9, 4, 5));
+      nowNanos++;
+    }
+  }
+
+  @Test
+  void aWayStaysUntilAnotherIsClearlyFaster() {
+    line(50, 0, 1, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 1));
+    line(46, 0, 2, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 1));
+    line(40, 0, 2, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 2));
+    line(54, 0, 2, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 2));
+  }
+
+  @Test
+  void aDirectLinkIsLeftOnlyForAClearGainThatCostsNothing() {
+    line(600, 0, 9);
+    line(220, 0, 1, 9);
+    assertThat(choose(9)).isNull();
+    line(10, 0, 1, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 1));
+    assertThat(choice.choose(nowNanos, view(), id(9), any -> false)).isNull();
+    line(220, 0, 1, 9);
+    assertThat(choose(9)).isEqualTo(way(9, 1));
+    line(10, 0, 1, 9);
+    claim(9, 1, 10, true);
+    assertThat(choose(9)).isNull();
+  }
+
+  @Test
+  void theBestWayEqualsThatOfAnExhaustiveSearch() {
+    for (int seed = 0; seed < 500; seed++) {
+      Random random = new Random(seed);
+      listed.clear();
+      line(1, IntStream.range(0, 13).toArray());
+      for (int i = 0; i < 5; i++) {
+        int from = random.nextInt(9);
+        line(random.nextInt(40), from, from + 2 + random.nextInt(3));
+      }
+      int forbidden = 1 + random.nextInt(20);
+      LinkGraph graph = LinkGraph.of(view());
+      Way best = graph.best(id(0), id(12), relay -> !relay.equals(id(forbidden)));
+      assertThat(best == null ? SECOND : graph.costNanos(id(0), best, List.of()))
+          .as("seed %d", seed)
+          .isEqualTo(leastNanos(0, 0, forbidden));
+    }
+  }
+
+  /** Returns the least cost up to node 12, with 1 ms for each link; a second if there is no way. */
+  private long leastNanos(int node, int visited, int forbidden) {
+    if (node == 12) {
+      return 0;
+    }
+    long least = SECOND;
+    if (node != forbidden && (visited & (1 << node)) == 0 && Integer.bitCount(visited) < 8) {
+      for (var link : linksOf(node).entrySet()) {
+        least =
+            Math.min(
+                least,
+                link.getValue().delayNanos()
+                    + MILLI
+                    + leastNanos(link.getKey(), visited | (1 << node), forbidden));
+      }
+    }
+    return least;
+  }
+
+  @Test
+  void aListWithoutRoomBecomesPartialAndAMalformedOneIsIgnored() {
+    LinkList.Link link = new LinkList.Link(LinkList.keyOf(id(200)), MILLI, true);
+    String label = new LinkList(LinkList.Need.ALL, false, List.of(link, link)).encode(12);
+    assertThat(label).hasSize(12);
+    assertThat(LinkList.decode(label))
+        .isEqualTo(new LinkList(LinkList.Need.ALL, true, List.of(link)));
+    assertThat(Stream.of("", "?", "AAAA", "A".repeat(268)).map(LinkList::decode))
+        .containsOnlyNulls();
+  }
+}
