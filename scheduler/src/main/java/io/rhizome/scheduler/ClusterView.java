@@ -54,6 +54,14 @@ public interface ClusterView {
     return List.of();
   }
 
+  /**
+   * Like {@link #relays(NodeId)}, for the ways that a request with these rules would try. A way
+   * with several relays is represented by one that the rules forbid, if it has any.
+   */
+  default List<NodeId> relays(NodeId id, RouteRules rules) {
+    return relays(id);
+  }
+
   /** Returns the mean run time of a model at a node, as {@link ModelRunTimes#nanos} gives it. */
   default long modelNanos(NodeId id, String model) {
     return ModelRunTimes.ONLY_MODEL;

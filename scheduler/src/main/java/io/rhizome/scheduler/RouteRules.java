@@ -226,7 +226,7 @@ public record RouteRules(
     List<NodeId> relays =
         view.node(node).map(NodeView::reachability).orElse(null) instanceof Reachability.Via via
             ? List.of(via.relay())
-            : view.relays(node);
+            : view.relays(node, this);
     String objection = null;
     for (NodeId relay : relays) {
       String forbidden = objectionToPass(view, relay);

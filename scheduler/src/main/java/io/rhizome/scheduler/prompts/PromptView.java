@@ -65,6 +65,11 @@ record PromptView(
   }
 
   @Override
+  public List<NodeId> relays(NodeId id, RouteRules rules) {
+    return view.relays(id, rules);
+  }
+
+  @Override
   public long modelNanos(NodeId id, String model) {
     return view.modelNanos(id, model);
   }

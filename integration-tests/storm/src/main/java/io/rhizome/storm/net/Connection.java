@@ -197,6 +197,8 @@ final class Connection {
 
   /** Takes a segment, of which an empty one ends the stream, and answers it. */
   void onSegment(long number, byte[] bytes, long sentNanos) {
+    forgotten |=
+        peer != null && network.hasNatForgotten(host, peer.host, Scheduler.nowNanos() - heardNanos);
     heardNanos = Scheduler.nowNanos();
     forgotten |= closed && bytes.length > 0;
     if (forgotten) {

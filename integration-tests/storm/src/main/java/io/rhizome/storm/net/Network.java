@@ -37,6 +37,7 @@ public final class Network {
   private final Set<Set<Host>> withoutTcp = new HashSet<>();
   private final Map<Host, InetAddress> inVpn = new HashMap<>();
   private final Set<Host> onlyInVpn = new HashSet<>();
+  private long natIdleNanos = Long.MAX_VALUE;
   private int nextPort = FIRST_FREE_PORT;
   private Tap tap = (from, to, port, bytes) -> {};
 
@@ -127,6 +128,17 @@ public final class Network {
     } else {
       withoutTcp.remove(Set.of(one, other));
     }
+  }
+
+  /** Lets all NATs reset the connections that were idle for longer than this. */
+  public void forgetIdleConnections(long afterNanos) {
+    natIdleNanos = afterNanos;
+  }
+
+  boolean hasNatForgotten(Host one, Host other, long idleNanos) {
+    return idleNanos > natIdleNanos
+        && !isNear(one, other)
+        && (links.hides(one.name(), other.name()) || links.hides(other.name(), one.name()));
   }
 
   boolean isNear(Host one, Host other) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,9 @@ final class CallPaths implements FailoverCall.Paths {
   private final List<PeerPath> tried = new ArrayList<>(2);
   private Status whyNone = NO_PATH;
   private int moves;
+
+  /** True if the latest ranking took its first path from the lists of links. */
+  private boolean followsWay;
 
   /** The first direct path on which the peer's host did not answer at all. */
   private @Nullable PeerPath unanswered;
@@ -85,8 +89,8 @@ final class CallPaths implements FailoverCall.Paths {
         if (made != null) {
           connection = made;
           attempt.onConnection(made);
-          if (!path.isDirect() && !path.firstHop().equals(driver.view().self())) {
-            attempt.onRelay(path.firstHop());
+          if (!path.isDirect()) {
+            path.relays(driver.view().self()).forEach(attempt::onRelay);
           }
           startedNanos = nowNanos;
           move =
@@ -139,11 +143,15 @@ final class CallPaths implements FailoverCall.Paths {
             && (PeerPaths.seemsDown(member) || driver.table().isBlocked(peer)))) {
       return List.of();
     }
-    PathRanking ranking = driver.table().ranking(nowNanos, view, member);
+    PathRanking ranking =
+        driver.table().ranking(nowNanos, view, member, relay -> objectionTo(view, relay) == null);
+    followsWay = ranking.ways().lead();
     List<PeerPath> paths =
         attempt.isRetry()
             ? ranking.toRetry(this::isAvoided)
-            : driver.table().toTry(nowNanos, view, member);
+            : ranking.ways().paths().isEmpty()
+                ? driver.table().toTry(nowNanos, view, member)
+                : ranking.toTry();
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
       return paths.get(0).isDirect()
           ? paths.stream().filter(PeerPath::isDirect).toList()
@@ -170,15 +178,42 @@ final class CallPaths implements FailoverCall.Paths {
     }
     MembershipView view = driver.view();
     String objection =
-        path.firstHop().equals(view.self())
-            ? null
-            : view.member(path.firstHop()).map(rule::objectionTo).orElse(null);
+        path.relays(view.self()).stream()
+            .map(relay -> objectionTo(view, relay))
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null);
     if (objection != null) {
       whyNone =
           Status.FAILED_PRECONDITION.withDescription(
               "node %s is behind a relay: %s".formatted(PeerPaths.nameOf(view, peer), objection));
     }
     return objection == null;
+  }
+
+  private @Nullable String objectionTo(MembershipView view, NodeId relay) {
+    Member member = view.members().get(relay);
+    return member == null
+        ? "node " + relay.shortName() + " is no member"
+        : rule.objectionTo(member);
+  }
+
+  @Override
+  public synchronized @Nullable CompletableFuture<Boolean> confirm() {
+    PeerConnection taken = connection;
+    if (taken == null || !taken.mayBeForgotten(startedNanos)) {
+      return null;
+    }
+    return taken
+        .confirm()
+        .whenComplete(
+            (open, never) -> {
+              if (!open) {
+                synchronized (this) {
+                  tried.remove(taken.path());
+                }
+              }
+            });
   }
 
   @Override
@@ -212,7 +247,7 @@ final class CallPaths implements FailoverCall.Paths {
       return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());
     }
     return table.works(allowed)
-        || (table.works(first)
+        || ((table.works(first) || (followsWay && table.hasFailed(current.path())))
             && !table.hasFailed(allowed)
             && !table.isInDoubt(nowNanos, allowed.firstHop()));
   }

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.node.base.runtime.EventLoops;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
@@ -83,12 +92,60 @@ public final class Circuits {
 
   /** Reserves a circuit, invites its target, and returns the caller's ticket. */
   public RelayTicket open(NodeId caller, NodeId target) throws StatusException {
-    return open(caller, target, false);
+    return open(caller, target, Handover.INVITED).parties.get(0).ticket();
   }
 
   /** Reserves a circuit from this node, whose target has to {@link #collect} its ticket. */
   public RelayTicket openForCollection(NodeId target) throws StatusException {
-    return open(self, target, true);
+    return open(self, target, Handover.COLLECTED).parties.get(0).ticket();
+  }
+
+  /** Returns the request for a circuit. The way begins after the relay that is asked. */
+  public static OpenCircuitRequest.Builder request(Way rest) {
+    OpenCircuitRequest.Builder request =
+        OpenCircuitRequest.newBuilder().setTarget(ByteString.copyFrom(rest.peer().bytes()));
+    rest.relays().forEach(relay -> request.addOnward(ByteString.copyFrom(relay.bytes())));
+    return request;
+  }
+
+  /** The tickets of both ends of a circuit, and the action that closes it. */
+  public record Reserved(RelayTicket caller, RelayTicket next, Runnable abort) {}
+
+  /** Reserves a circuit that is one part of a longer way. Nobody is invited. */
+  public Reserved openPart(NodeId caller, NodeId next) throws StatusException {
+    Circuit circuit = open(caller, next, Handover.BY_CALLER);
+    return new Reserved(
+        circuit.parties.get(0).ticket(), circuit.parties.get(1).ticket(), () -> abort(circuit));
+  }
+
+  /**
+   * Joins the end {@code own} of a circuit here with the end {@code theirs} at another relay. If
+   * that fails, both circuits expire. May block to look up a name.
+   */
+  public void dial(RelayTicket own, Endpoint relay, RelayTicket theirs) {
+    InetSocketAddress address = links.tunnels().address(relay);
+    Channel socket = links.tunnels().sockets(loops).newChannel();
+    socket
+        .pipeline()
+        .addLast(
+            new TicketWriter(() -> CompletableFuture.completedFuture(theirs)),
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelActive(ChannelHandlerContext context) {
+                CircuitEnd end = claim(own);
+                if (end == null) {
+                  var unused = context.close();
+                } else {
+                  context.pipeline().addLast(end).remove(this);
+                }
+              }
+            });
+    loops
+        .current()
+        .register(socket)
+        .addListener(
+            registered ->
+                socket.connect(address).addListener(ChannelFutureListener.CLOSE_ON_FAILURE));
   }
 
   /** Returns the tickets that wait for a node, each once. */
@@ -103,14 +160,21 @@ public final class Circuits {
     return tickets;
   }
 
-  private RelayTicket open(NodeId caller, NodeId target, boolean collected) throws StatusException {
+  /** How the second end of a circuit gets its ticket. */
+  private enum Handover {
+    INVITED,
+    COLLECTED,
+    BY_CALLER
+  }
+
+  private Circuit open(NodeId caller, NodeId target, Handover handover) throws StatusException {
     if (!enrolled.test(caller) || !enrolled.test(target)) {
       throw EnrolledPeerInterceptor.refusal(enrolled.test(caller) ? target : caller).asException();
     }
     Circuit circuit = new Circuit(caller, target);
-    circuit.awaitsCollection = collected;
+    circuit.awaitsCollection = handover == Handover.COLLECTED;
     reserve(circuit);
-    if (!collected && !invite.test(target, circuit.parties.get(1).ticket())) {
+    if (handover == Handover.INVITED && !invite.test(target, circuit.parties.get(1).ticket())) {
       release(circuit);
       throw Status.UNAVAILABLE
           .withDescription("node " + target.shortName() + " has no connection to it")
@@ -119,7 +183,7 @@ public final class Circuits {
     Duration limit = links.to(target).allow(links.to(caller).allow(CONNECT_TIME));
     var unused =
         loops.current().schedule(() -> expire(circuit), limit.toNanos(), TimeUnit.NANOSECONDS);
-    return circuit.parties.get(0).ticket();
+    return circuit;
   }
 
   private synchronized void reserve(Circuit circuit) throws StatusException {

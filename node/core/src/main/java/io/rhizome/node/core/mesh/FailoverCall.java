@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,14 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
      * @param onBetterPath runs, on any thread, if the call may do better on another connection
      */
     @Nullable Channel next(Runnable onBetterPath);
+
+    /**
+     * Checks that a NAT has not forgotten the connection. Returns null if there is no doubt. After
+     * a result of false, {@link #next} replaces the connection.
+     */
+    default @Nullable CompletableFuture<Boolean> confirm() {
+      return null;
+    }
 
     /** Returns whether a better connection can be had. If so, {@link #next} returns it. */
     boolean offerBetterPath();
@@ -94,6 +103,17 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   @Override
   public void start(Listener<R> listener, Metadata headers) {
     Channel first = paths.next(this::onBetterPath);
+    CompletableFuture<Boolean> confirmed = first == null ? null : paths.confirm();
+    if (confirmed == null) {
+      startOn(first, listener, headers);
+    } else {
+      var unused =
+          confirmed.thenAccept(
+              open -> startOn(open ? first : paths.next(this::onBetterPath), listener, headers));
+    }
+  }
+
+  private void startOn(@Nullable Channel first, Listener<R> listener, Metadata headers) {
     if (first == null) {
       listener.onClose(paths.whyNone(), new Metadata());
     } else {

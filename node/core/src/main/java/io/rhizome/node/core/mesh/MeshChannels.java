@@ -158,7 +158,7 @@ public final class MeshChannels implements AutoCloseable {
 
   /** Lets this node be its own relay to the peers that dial it. */
   public void relayItself(
-      Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {
+      Endpoint address, Function<PeerPath, CompletableFuture<RelayTicket>> openCircuit) {
     driver.relayItself(address, openCircuit);
   }
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.OpenCircuitRequest;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
@@ -77,7 +76,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   private long timerNanos;
 
   private record OwnRelay(
-      Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {}
+      Endpoint address, Function<PeerPath, CompletableFuture<RelayTicket>> openCircuit) {}
 
   PathDriver(
       EventLoops loops,
@@ -112,7 +111,8 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     return loops.runtime().nanos();
   }
 
-  void relayItself(Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {
+  void relayItself(
+      Endpoint address, Function<PeerPath, CompletableFuture<RelayTicket>> openCircuit) {
     ownRelay = new OwnRelay(address, openCircuit);
   }
 
@@ -198,15 +198,13 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     if (path.firstHop().equals(view().self())) {
       return own == null
           ? CompletableFuture.failedFuture(new ConnectException("this node is starting"))
-          : own.openCircuit().apply(path.peer());
+          : own.openCircuit().apply(path);
     }
     return new PeerCalls(relay -> channel(relay, Lane.CONTROL))
         .call(
             path.firstHop(),
             RelayServiceGrpc.getOpenCircuitMethod(),
-            OpenCircuitRequest.newBuilder()
-                .setTarget(ByteString.copyFrom(path.peer().bytes()))
-                .build(),
+            Circuits.request(new Way(path.onward(), path.peer())).build(),
             PeerCalls.within(OPEN_CIRCUIT_TIME)
                 .withOption(MeshChannels.DIRECT_ONLY, true)
                 // The call may leave a stalled connection. An unused circuit expires.

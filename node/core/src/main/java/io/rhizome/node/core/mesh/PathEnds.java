@@ -50,6 +50,13 @@ record PathEnds(Member peer, Member firstHop, @Nullable Member self, Endpoint di
     return moved || !target.status().usable() || !hop.status().usable() ? Fate.FINISH : Fate.KEEP;
   }
 
+  /** True if an end can only dial out, or the path has relays that may be such nodes. */
+  boolean passesNat() {
+    return !firstHop.id().equals(peer.id())
+        || peer.relaying().dialsOutOnly()
+        || (self != null && self.relaying().dialsOutOnly());
+  }
+
   private static boolean isGone(Member then, Member now) {
     return now.status() == Member.Status.DEAD
         || now.incarnation() >>> 32 != then.incarnation() >>> 32;

@@ -6,6 +6,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.ways.LinkGraph;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -20,17 +21,29 @@ import java.util.stream.Stream;
  * gossip reaches the peer. Calls to a peer that is down thus fail without trying relays.
  *
  * @param isInDoubt tests whether the link from this node to a relay may be broken
+ * @param ways the paths that the lists of links offer
  */
 record PathRanking(
     MembershipView view,
     Member peer,
     Map<PeerPath, Finding> findings,
-    Predicate<NodeId> isInDoubt) {
+    Predicate<NodeId> isInDoubt,
+    Ways ways) {
   /** The relays that one call tries, and that are probed together. */
   static final int MAX_RELAYS = 3;
 
   /** An address overtakes one that its machine prefers if it saves half the round trip and this. */
   private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /**
+   * The circuits by the lists of links.
+   *
+   * @param paths the chosen one; if that has failed, followed by those that work
+   * @param lead true if calls take them unprobed, because the direct link is missing or slow
+   */
+  record Ways(LinkGraph graph, List<PeerPath> paths, boolean lead) {
+    static final Ways NONE = new Ways(LinkGraph.EMPTY, List.of(), false);
+  }
 
   /** The classes of paths, best first. */
   private enum Standing {
@@ -41,6 +54,41 @@ record PathRanking(
 
   /** Returns the paths for a call, best first. There is at least one. */
   List<PeerPath> forCalls() {
+    List<PeerPath> usual = withoutLeadingWays();
+    if (!ways.lead()) {
+      return usual;
+    }
+    if (peer.reachability() instanceof Reachability.Direct) {
+      return Stream.concat(ways.paths().stream().filter(path -> !fails(path)), usual.stream())
+          .distinct()
+          .toList();
+    }
+    if (usual.get(0).isDirect() && works(usual.get(0))) {
+      return usual;
+    }
+    // A connection to a peer that is three links away would only time out.
+    boolean remote =
+        !ways.paths().get(0).onward().isEmpty() && peer.reachability() instanceof Reachability.Via;
+    return Stream.concat(ways.paths().stream(), usual.stream())
+        .distinct()
+        .filter(
+            path ->
+                !(remote && path.isDirect()) && (ways.paths().contains(path) || isPlausible(path)))
+        .sorted(Comparator.comparing(this::fails).thenComparing(PeerPath::isDirect))
+        .toList();
+  }
+
+  /** False for a circuit through one relay that lacks one of its two links. */
+  private boolean isPlausible(PeerPath path) {
+    NodeId relay = path.firstHop();
+    return path.isDirect()
+        || relay.equals(view.self())
+        || works(path)
+        || !(ways.graph().rulesOutLink(view.self(), relay)
+            || ways.graph().rulesOutLink(relay, peer.id()));
+  }
+
+  private List<PeerPath> withoutLeadingWays() {
     if (peer.relaying().dialsOutOnly()) {
       return byStanding(behindNat());
     }
@@ -67,7 +115,9 @@ record PathRanking(
 
   /** True if the paths for a call depend on nothing but the peer's entry and the findings. */
   boolean isSettled() {
-    return !peer.relaying().dialsOutOnly() && needsNoDetour(byStanding(direct()).get(0));
+    return !ways.lead()
+        && !peer.relaying().dialsOutOnly()
+        && needsNoDetour(byStanding(direct()).get(0));
   }
 
   /**
@@ -118,11 +168,18 @@ record PathRanking(
       Stream<PeerPath> detours = detours().stream().filter(path -> !leadsIntoDoubt(path));
       all = Stream.concat(all, Stream.concat(reverse(), detours.limit(MAX_RELAYS)));
     }
-    return Stream.concat(
+    return Stream.of(
+            ways.paths().stream().limit(1).filter(this::needsProbe),
             all.takeWhile(path -> troubled && !works(path)).filter(path -> !leadsIntoDoubt(path)),
             direct.stream().filter(path -> direct.size() > 1 && isUnprobed(path)))
+        .flatMap(paths -> paths)
         .distinct()
         .toList();
+  }
+
+  /** A chosen way that has failed takes calls again only after a probe, if another works. */
+  private boolean needsProbe(PeerPath way) {
+    return ways.lead() && fails(way) && !leadsIntoDoubt(way);
   }
 
   private boolean isUnprobed(PeerPath path) {
@@ -199,8 +256,12 @@ record PathRanking(
 
   private List<PeerPath> detours() {
     return byStanding(
-        PeerPaths.detours(view, peer).stream()
-            .map(relay -> PeerPath.through(peer.id(), relay))
+        Stream.concat(
+                ways.paths().stream(),
+                PeerPaths.detours(view, peer).stream()
+                    .map(relay -> PeerPath.through(peer.id(), relay))
+                    .filter(this::isPlausible))
+            .distinct()
             .toList());
   }
 

@@ -5,6 +5,9 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.ways.LinkGraph;
+import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.ways.WayChoice;
 import io.rhizome.node.core.mesh.PathReport.State;
 import io.rhizome.node.core.mesh.PeerState.SettledPaths;
 import io.rhizome.node.core.mesh.link.LinkProfile;
@@ -19,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +57,11 @@ public final class PathTable {
   private final Function<NodeId, LinkProfile> links;
   private final Map<NodeId, PeerState> peers = new ConcurrentHashMap<>();
 
+  private final WayChoice ways = new WayChoice();
+
+  /** The id of this node; null until a way was chosen. */
+  private volatile @Nullable NodeId self;
+
   /** The members that gossip reaches only through a helper, each with the time since when. */
   private final Map<NodeId, Long> helpedSinceNanos = new HashMap<>();
 
@@ -72,12 +81,98 @@ public final class PathTable {
     return new PathTable(peer -> LinkProfile.UNKNOWN);
   }
 
+  /** The choice of ways over several links, with their graph. */
+  public WayChoice ways() {
+    return ways;
+  }
+
+  /** Returns the relays that an unrestricted call to a peer passes, in order. */
+  public List<NodeId> way(long nowNanos, MembershipView view, Member peer) {
+    return toTry(nowNanos, view, peer).get(0).relays(view.self());
+  }
+
   PathRanking ranking(long nowNanos, MembershipView view, Member peer) {
+    return ranking(nowNanos, view, peer, any -> true);
+  }
+
+  PathRanking ranking(long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     return new PathRanking(
         view,
         peer,
         findings(peer.id()),
-        relay -> !relay.equals(view.self()) && isInDoubt(nowNanos, relay));
+        relay -> !relay.equals(view.self()) && isInDoubt(nowNanos, relay),
+        waysTo(nowNanos, view, peer, mayRelay));
+  }
+
+  private PathRanking.Ways waysTo(
+      long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
+    LinkGraph graph = ways.graph(view);
+    if (graph.isEmpty()) {
+      return PathRanking.Ways.NONE;
+    }
+    self = view.self();
+    PeerState state = peers.get(peer.id());
+    boolean justBroken =
+        peer.reachability() instanceof Reachability.Direct
+            && state != null
+            && state.hasOnlyFailedAddresses();
+    Way way = chooseWay(nowNanos, view, peer, mayRelay, justBroken);
+    if (way == null && peer.reachability() instanceof Reachability.Via) {
+      // The call will be refused, with the rule that forbids this way.
+      way = chooseWay(nowNanos, view, peer, any -> true, false);
+    }
+    if (way == null) {
+      return PathRanking.Ways.NONE;
+    }
+    PeerPath chosen = PeerPath.along(view, way);
+    Map<PeerPath, Finding> findings = findings(peer.id());
+    List<PeerPath> paths = new ArrayList<>(List.of(chosen));
+    if (hasFailed(chosen)) {
+      findings.keySet().stream()
+          .filter(path -> !path.onward().isEmpty() && works(path))
+          .forEach(paths::add);
+    }
+    // Calls to a peer that seems down try no new way.
+    boolean untriedToSilent =
+        peer.reachability() instanceof Reachability.None && !findings.containsKey(chosen);
+    return new PathRanking.Ways(graph, paths, !justBroken && !untriedToSilent);
+  }
+
+  /**
+   * This node doubts a link of its own before the lists do, and then prefers another first relay.
+   */
+  private @Nullable Way chooseWay(
+      long nowNanos,
+      MembershipView view,
+      Member peer,
+      Predicate<NodeId> mayRelay,
+      boolean justBroken) {
+    Way way =
+        justBroken
+            ? ways.around(nowNanos, view, peer.id(), mayRelay)
+            : ways.choose(nowNanos, view, peer.id(), mayRelay);
+    if (way == null
+        || !isInDoubt(nowNanos, way.relays().get(0))
+        || (!justBroken && peer.reachability() instanceof Reachability.Direct)) {
+      return way;
+    }
+    NodeId doubted = way.relays().get(0);
+    Way other =
+        ways.around(nowNanos, view, peer.id(), mayRelay.and(relay -> !relay.equals(doubted)));
+    return other == null ? way : other;
+  }
+
+  /** Tells the choice of ways the latest finding about a circuit. */
+  private void reportToWays(long nowNanos, PeerPath path) {
+    NodeId own = self;
+    if (own != null && !path.isDirect()) {
+      Way way = new Way(path.relays(own), path.peer());
+      if (hasFailed(path)) {
+        ways.onFailed(nowNanos, way);
+      } else {
+        ways.onWorked(way);
+      }
+    }
   }
 
   /**
@@ -86,7 +181,10 @@ public final class PathTable {
   List<PeerPath> toTry(long nowNanos, MembershipView view, Member peer) {
     PeerState state = peers.get(peer.id());
     SettledPaths known = state == null ? null : state.settled;
-    if (state != null && known != null && known.holdFor(peer, state.findings)) {
+    if (state != null
+        && known != null
+        && known.holdFor(peer, state.findings)
+        && ways.graph(view).isEmpty()) {
       return known.paths();
     }
     PathRanking ranking = ranking(nowNanos, view, peer);
@@ -110,15 +208,29 @@ public final class PathTable {
 
   /** Returns the relays of which a call to a peer needs one; empty if a direct path may do. */
   public List<NodeId> relays(long nowNanos, MembershipView view, Member peer) {
+    return relays(nowNanos, view, peer, any -> true);
+  }
+
+  /** Returns one relay for each path of a restricted call: a forbidden one, if the path has any. */
+  public List<NodeId> relays(
+      long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     if (toTry(nowNanos, view, peer).get(0).isDirect()) {
       return List.of();
     }
-    PathRanking ranking = ranking(nowNanos, view, peer);
+    PathRanking ranking = ranking(nowNanos, view, peer, mayRelay);
     List<PeerPath> paths = ranking.forCalls();
     return paths.get(0).isDirect()
             || paths.stream().anyMatch(path -> path.isDirect() && !ranking.fails(path))
         ? List.of()
-        : paths.stream().filter(path -> !path.isDirect()).map(PeerPath::firstHop).toList();
+        : paths.stream()
+            .filter(path -> !path.isDirect())
+            .map(
+                path ->
+                    path.onward().stream()
+                        .filter(mayRelay.negate())
+                        .findFirst()
+                        .orElse(path.firstHop()))
+            .toList();
   }
 
   /**
@@ -193,6 +305,7 @@ public final class PathTable {
   /** Records that a connection could not be made, broke, or fell silent. */
   synchronized void onFailed(long nowNanos, PeerPath path, PathFault fault) {
     state(nowNanos, path.peer()).onFailed(nowNanos, path, fault);
+    reportToWays(nowNanos, path);
   }
 
   /** Records the late answer to a ping. */
@@ -201,6 +314,7 @@ public final class PathTable {
     if (findings(path.peer()).get(path) instanceof Finding.Fails fails
         && fails.fault() == PathFault.SILENT) {
       state(nowNanos, path.peer()).put(path, new Finding.Works(nowNanos, Finding.Works.UNPROBED));
+      reportToWays(nowNanos, path);
     }
   }
 
@@ -232,6 +346,7 @@ public final class PathTable {
     if (news) {
       synchronized (this) {
         state.put(path, new Finding.Works(nowNanos, Finding.Works.UNPROBED));
+        reportToWays(nowNanos, path);
       }
     }
     return news;
@@ -251,6 +366,7 @@ public final class PathTable {
     }
     state.schedule.onEnded(nowNanos, path, fault == null, links.apply(path.peer()));
     state.onProbed(nowNanos, probe, fault, rttNanos);
+    reportToWays(nowNanos, path);
   }
 
   /** Records that a probe has ended without a finding. The next needs no pause. */

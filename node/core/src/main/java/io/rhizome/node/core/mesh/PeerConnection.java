@@ -18,7 +18,9 @@ import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -54,6 +56,9 @@ final class PeerConnection implements PathWatch {
   /** The minimum age at which a failed or silent connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** Some carriers' NATs forget a connection after one idle minute. */
+  private static final long FORGETTABLE_NANOS = TimeUnit.SECONDS.toNanos(50);
+
   private final PeerPath path;
   private final PathEnds ends;
   private final EventLoop loop;
@@ -78,6 +83,7 @@ final class PeerConnection implements PathWatch {
   private volatile long connectRttNanos;
   private volatile long usedNanos;
   private volatile boolean retired;
+  private volatile boolean forgotten;
 
   /** Receives the evidence of a connection. No method may block. */
   interface Listener {
@@ -195,10 +201,50 @@ final class PeerConnection implements PathWatch {
     return channel.getState(false) == ConnectivityState.READY;
   }
 
-  /** True if it could not connect. gRPC would back off for up to two minutes. */
+  /** True if it passes a NAT, and has been quiet for long. Only metered links are that quiet. */
+  boolean mayBeForgotten(long nowNanos) {
+    return nowNanos - readNanos() > FORGETTABLE_NANOS && ends.passesNat() && isReady();
+  }
+
+  /**
+   * Pings the peer, and completes with whether it has answered. A call that was sent into a
+   * forgotten connection could not be repeated, since it might have arrived.
+   */
+  CompletableFuture<Boolean> confirm() {
+    CompletableFuture<Boolean> answered = new CompletableFuture<>();
+    Channel open = Objects.requireNonNull(socket);
+    open.pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object bytes) {
+                context.pipeline().remove(this);
+                context.fireChannelRead(bytes);
+                answered.complete(true);
+              }
+
+              @Override
+              public void channelInactive(ChannelHandlerContext context) {
+                context.fireChannelInactive();
+                answered.complete(false);
+              }
+            });
+    schedule(() -> ConnectionTimeouts.ping(open), 0);
+    schedule(
+        () -> answered.complete(false), METERED_PING_TIME.toNanos() + 2 * link.get().rttNanos());
+    return answered.whenComplete(
+        (alive, never) -> {
+          if (!alive) {
+            forgotten = true;
+          }
+        });
+  }
+
+  /** True if it was forgotten, or could not connect. gRPC would back off for up to two minutes. */
   boolean hasFailed(long nowNanos) {
-    return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
-        && nowNanos - madeNanos > RETRY_NANOS;
+    return forgotten
+        || (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
+            && nowNanos - madeNanos > RETRY_NANOS);
   }
 
   /**

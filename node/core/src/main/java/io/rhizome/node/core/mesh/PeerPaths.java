@@ -29,6 +29,11 @@ public final class PeerPaths {
     return hops.get(0).equals(peer.id()) ? List.of() : hops;
   }
 
+  /** False if a member can only dial out, and does not share this node's network. */
+  public static boolean canDial(MembershipView view, NodeId id) {
+    return view.member(id).map(member -> relays(view, member).isEmpty()).orElse(true);
+  }
+
   /** True if gossip suspects a member, and reaches it in no way. */
   static boolean seemsDown(Member member) {
     return member.status() == Member.Status.SUSPECT

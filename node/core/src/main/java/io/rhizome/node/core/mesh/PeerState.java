@@ -83,8 +83,11 @@ final class PeerState {
     all.put(path, finding);
     if (all.size() > MAX_FINDINGS) {
       all.entrySet().stream()
-          .filter(entry -> !entry.getKey().isDirect() && entry.getValue() instanceof Finding.Fails)
-          .min(Comparator.comparingLong(entry -> entry.getValue().atNanos()))
+          .filter(entry -> !entry.getKey().isDirect() && !entry.getKey().equals(path))
+          .min(
+              Map.Entry.comparingByValue(
+                  Comparator.comparing((Finding known) -> known instanceof Finding.Works)
+                      .thenComparingLong(Finding::atNanos)))
           .map(Map.Entry::getKey)
           .ifPresent(all::remove);
     }
@@ -98,13 +101,18 @@ final class PeerState {
   }
 
   boolean isInDoubt(long nowNanos) {
+    return nowNanos - doubtedUntilNanos < 0 || hasOnlyFailedAddresses();
+  }
+
+  /** True if a direct path has failed, and none works. */
+  boolean hasOnlyFailedAddresses() {
     boolean fails = false;
     boolean works = false;
     for (Map.Entry<PeerPath, Finding> entry : findings.entrySet()) {
       fails |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Fails;
       works |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Works;
     }
-    return nowNanos - doubtedUntilNanos < 0 || (fails && !works);
+    return fails && !works;
   }
 
   /** See {@link PathTable#isBlocked}. */
@@ -206,6 +214,9 @@ final class PeerState {
         && !state.reachability.getClass().equals(reachability.getClass())) {
       if (PeerPaths.isBehindBrokenLink(peer)) {
         state.forget((path, finding) -> path.isDirect() && finding instanceof Finding.Works);
+        // The lists show a way again, so its earlier failure is out of date.
+        state.forget(
+            (path, finding) -> !path.onward().isEmpty() && finding instanceof Finding.Fails);
       } else if (reachability instanceof Reachability.Direct) {
         state.schedule.hasten(PeerPath::isDirect);
       }

@@ -39,10 +39,13 @@ final class ProbePlanner {
       state.unservedSinceNanos = nowNanos;
       state.schedule.hastenAll(nowNanos);
     }
+    if (!state.served && served && ranking.ways().lead()) {
+      state.schedule.hastenAll(nowNanos);
+    }
     state.served = served;
     state.direct = peer.relaying().dialsOutOnly() ? List.of() : ranking.direct();
     if (best.isDirect() && ranking.works(best)) {
-      state.forget((path, finding) -> !path.isDirect());
+      state.forget((path, finding) -> !path.isDirect() && !ranking.ways().paths().contains(path));
     }
     boolean down = PeerPaths.seemsDown(peer);
     if (down && link.isMetered()) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.CollectTicketsResponse;
 import io.rhizome.mesh.v1.DialBackRequest;
@@ -18,18 +20,27 @@ import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.RelayTicket;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The calls with which peers use this node as a relay, and find out whether they need one. */
 final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
   private final Circuits circuits;
+  private final Supplier<@Nullable CircuitChain> chain;
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
   private final Set<NodeId> dialling = ConcurrentHashMap.newKeySet();
 
-  RelayService(Circuits circuits, MeshChannels channels, Supplier<MembershipView> membership) {
+  RelayService(
+      Circuits circuits,
+      Supplier<@Nullable CircuitChain> chain,
+      MeshChannels channels,
+      Supplier<MembershipView> membership) {
+    this.chain = chain;
     this.circuits = circuits;
     this.channels = channels;
     this.membership = membership;
@@ -38,20 +49,42 @@ final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
   @Override
   public void openCircuit(OpenCircuitRequest request, StreamObserver<OpenCircuitResponse> reply) {
     try {
-      if (request.getTarget().size() != NodeId.BYTES) {
-        throw Status.INVALID_ARGUMENT
-            .withDescription(
-                "target has %d bytes; a node id has %d"
-                    .formatted(request.getTarget().size(), NodeId.BYTES))
-            .asException();
+      Way rest = readWay(request);
+      CircuitChain started = chain.get();
+      if (started == null) {
+        throw unavailable("this node is starting");
       }
-      RelayTicket ticket =
-          circuits.open(CallingPeer.KEY.get(), NodeId.of(request.getTarget().toByteArray()));
+      RelayTicket ticket = started.open(CallingPeer.KEY.get(), rest, request);
       reply.onNext(OpenCircuitResponse.newBuilder().setTicket(ticket.secret()).build());
       reply.onCompleted();
     } catch (StatusException e) {
       reply.onError(e);
     }
+  }
+
+  private static Way readWay(OpenCircuitRequest request) throws StatusException {
+    if (request.getOnwardCount() + 2 > Way.MAX_LINKS) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription(
+              "onward has %d relays; a way has at most %d links"
+                  .formatted(request.getOnwardCount(), Way.MAX_LINKS))
+          .asException();
+    }
+    List<NodeId> onward = new ArrayList<>();
+    for (ByteString id : request.getOnwardList()) {
+      onward.add(readId("onward", id));
+    }
+    return new Way(onward, readId("target", request.getTarget()));
+  }
+
+  private static NodeId readId(String field, ByteString id) throws StatusException {
+    if (id.size() != NodeId.BYTES) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription(
+              "%s has %d bytes; a node id has %d".formatted(field, id.size(), NodeId.BYTES))
+          .asException();
+    }
+    return NodeId.of(id.toByteArray());
   }
 
   @Override

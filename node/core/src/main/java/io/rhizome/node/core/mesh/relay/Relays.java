@@ -7,6 +7,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.port.RelayAdvice;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.DialBackRequest;
@@ -20,6 +21,7 @@ import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.mesh.PeerPath;
 import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayTicket;
@@ -35,6 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +50,8 @@ import org.slf4j.LoggerFactory;
  *       gossip chooses its relays. When a relay sends a ticket, {@link MeshServer} connects to it
  *       and serves that connection like an accepted one.
  *   <li>As a relay: {@link RelayService} reserves {@link Circuits}, {@code TicketReader} recognises
- *       their connections, and {@code CircuitEnd} copies the bytes.
+ *       their connections, and {@code CircuitEnd} copies the bytes. {@link CircuitChain} joins the
+ *       circuits of several relays.
  *   <li>As a caller: {@link MeshChannels} takes the best path. If that is a connection which the
  *       peer opens, this node is its own relay, and knocks: the peer then collects its ticket.
  * </ul>
@@ -71,6 +75,7 @@ public final class Relays implements AutoCloseable {
   private final DialBackCheck check;
   private final ShutdownSequence ticks = new ShutdownSequence();
   private final Set<NodeId> collecting = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable CircuitChain chain;
   private volatile Runnable onChange = () -> {};
   private RelayAdvice advice = RelayAdvice.NONE;
   private List<NodeId> logged = List.of();
@@ -96,7 +101,7 @@ public final class Relays implements AutoCloseable {
   }
 
   public PeerService service() {
-    return PeerService.of(new RelayService(circuits, channels, membership));
+    return PeerService.of(new RelayService(circuits, () -> chain, channels, membership));
   }
 
   /**
@@ -128,7 +133,11 @@ public final class Relays implements AutoCloseable {
   /** Starts the part that needs no gossip. {@code knock} leads to a peer's {@link #onKnock}. */
   void serve(MeshServer server, Executor blocking, Consumer<Member> knock) {
     server.relay(circuits);
-    channels.relayItself(server.localAddress(), target -> openOwnCircuit(target, knock));
+    CircuitChain started =
+        new CircuitChain(
+            circuits, channels, membership, blocking, ticket -> answer(server, self, ticket));
+    chain = started;
+    channels.relayItself(server.localAddress(), path -> openOwnCircuit(path, started, knock));
     streams.keepOpen(this::isRelayOf);
     streams.onTicket((relay, ticket) -> blocking.execute(() -> answer(server, relay, ticket)));
   }
@@ -169,9 +178,14 @@ public final class Relays implements AutoCloseable {
     onChange.run();
   }
 
-  private CompletableFuture<RelayTicket> openOwnCircuit(NodeId target, Consumer<Member> knock) {
+  private CompletableFuture<RelayTicket> openOwnCircuit(
+      PeerPath path, CircuitChain onward, Consumer<Member> knock) {
+    NodeId target = path.peer();
     Member member = membership.get().members().get(target);
     try {
+      if (!path.onward().isEmpty()) {
+        return CompletableFuture.completedFuture(onward.open(self, new Way(path.onward(), target)));
+      }
       if (member == null || member.relaying().dialsOutOnly()) {
         return CompletableFuture.completedFuture(circuits.open(self, target));
       }

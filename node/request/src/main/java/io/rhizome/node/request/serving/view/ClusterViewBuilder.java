@@ -205,8 +205,11 @@ public final class ClusterViewBuilder {
     /** The last node read, since a decision reads its winner several times. Races are harmless. */
     private @Nullable NodeView last;
 
-    /** The relays that were read, so that a decision and the check of it see the same. */
-    private volatile @Nullable Map<NodeId, List<NodeId>> relays;
+    /**
+     * The relays that were read, by node or by node and rules, so that a decision and the check of
+     * it see the same.
+     */
+    private volatile @Nullable Map<Object, List<NodeId>> relays;
 
     Snapshot(
         Index index,
@@ -280,6 +283,30 @@ public final class ClusterViewBuilder {
     }
 
     @Override
+    public List<NodeId> relays(NodeId id, RouteRules rules) {
+      List<NodeId> unrestricted = relays(id);
+      Member member = unrestricted.isEmpty() ? null : index.members.members().get(id);
+      return member == null
+          ? unrestricted
+          : knownRelays()
+              .computeIfAbsent(
+                  Map.entry(id, rules),
+                  first ->
+                      paths.relays(
+                          nowNanos,
+                          index.members,
+                          member,
+                          relay ->
+                              rules.objectionToPass(
+                                      index
+                                          .members
+                                          .member(relay)
+                                          .map(this::place)
+                                          .orElse(Place.UNKNOWN))
+                                  == null));
+    }
+
+    @Override
     public long modelNanos(NodeId id, String model) {
       return id.equals(self()) ? peerStats.ownModelNanos(model) : peerStats.modelNanos(id, model);
     }
@@ -296,8 +323,8 @@ public final class ClusterViewBuilder {
       return !id.equals(self()) && paths.isMetered(id);
     }
 
-    private Map<NodeId, List<NodeId>> knownRelays() {
-      Map<NodeId, List<NodeId>> known = relays;
+    private Map<Object, List<NodeId>> knownRelays() {
+      Map<Object, List<NodeId>> known = relays;
       if (known == null) {
         known = new ConcurrentHashMap<>();
         relays = known;

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.storm.world.Scenario;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Five sites form a line, in which each node joins through its neighbour. The line then closes to a
+ * ring, whose links are cut, forbidden by residency, and slow.
+ */
+final class HopsScenario implements Scenario {
+  private static final List<String> SITES = List.of("a", "b", "c", "d", "e");
+  private static final String ZONES =
+      """
+      {kind: Site, name: b, spec: {tier: edge, region: r, residencyZone: us}}
+      ---
+      {kind: Site, name: others, spec: {sites: "*", tier: edge, region: r, residencyZone: eu}}
+      ---
+      {kind: Route, name: eu, spec: {models: digits, residencyZones: [eu]}}
+      """;
+
+  @Override
+  public void play(World world) throws Exception {
+    try (ScriptedMesh mesh = ScriptedMesh.found(world, "a")) {
+      mesh.start();
+      Digits digits = new Digits(mesh);
+      aLineWorksAsOne(mesh, digits);
+      residencyBindsEachRelay(mesh, digits);
+      aRingGoesAroundFaults(mesh, digits);
+      aSlowLinkIsLeft(mesh, digits);
+    } finally {
+      world.network().links().recover();
+    }
+  }
+
+  private static void aLineWorksAsOne(ScriptedMesh mesh, Digits digits) throws Exception {
+    for (int i = 2; i <= SITES.size(); i++) {
+      for (int other = 1; other < i - 1; other++) {
+        setLink(mesh, other, i, false);
+      }
+      String site = SITES.get(i - 1);
+      mesh.join(
+          site, mesh.operate(i - 1, "token", "create", "--label", "site=" + site).out().strip());
+    }
+    digits.push(5);
+    mesh.awaitHolders(Digits.MODEL, 1);
+    assertThat(longestMillis(mesh, digits, 1, 10)).isLessThan(3_000);
+    assertThat(longestMillis(mesh, digits, 1, 10))
+        .as("over four links of 40 ms")
+        .isBetween(160L, 200L);
+    mesh.awaitOutput(1, "20 requests", "status", "--mesh");
+  }
+
+  /** The only way from node-5 to node-1 has its last relay in another zone. */
+  private static void residencyBindsEachRelay(ScriptedMesh mesh, Digits digits) throws Exception {
+    mesh.operate(1, "model", "load", Digits.MODEL);
+    mesh.operate(1, "model", "unload", Digits.MODEL, "--on", "node-5");
+    mesh.awaitHolders(Digits.MODEL, 1);
+    mesh.apply(1, ZONES);
+    mesh.eventually(
+        () -> assertThat(digits.send(5, 0).text()).contains("node-2", "residencyZones"));
+    setLink(mesh, 1, 5, true);
+    mesh.eventually(() -> digits.classify(3, 0));
+    assertThat(longestMillis(mesh, digits, 3, 3)).as("the longer way").isBetween(120L, 150L);
+    mesh.apply(1, "{kind: Route, name: eu, spec: {models: digits, residencyZones: [eu, us]}}");
+    awaitTwoLinks(mesh, digits);
+  }
+
+  private static void aRingGoesAroundFaults(ScriptedMesh mesh, Digits digits) throws Exception {
+    setLink(mesh, 1, 2, false);
+    assertThat(longestMillis(mesh, digits, 3, 20)).as("pause after a cut").isLessThan(2_000);
+    setLink(mesh, 1, 2, true);
+    awaitTwoLinks(mesh, digits);
+
+    // Both ends still list this link, so node-2 looks like a relay that drops what it should pass.
+    mesh.world().network().blockTcp(mesh.node(1).host(), mesh.node(2).host(), true);
+    assertThat(longestMillis(mesh, digits, 3, 3)).isLessThan(2_000);
+    assertThat(longestMillis(mesh, digits, 3, 60)).as("only probes try it again").isLessThan(150);
+    mesh.world().network().blockTcp(mesh.node(1).host(), mesh.node(2).host(), false);
+  }
+
+  private static void aSlowLinkIsLeft(ScriptedMesh mesh, Digits digits) {
+    mesh.world().network().links().latency("node-1", "node-5", Duration.ofMillis(300).toNanos());
+    longestMillis(mesh, digits, 5, 25);
+    long millis = longestMillis(mesh, digits, 5, 10);
+    mesh.world().network().links().latency("node-1", "node-5", Duration.ofMillis(1).toNanos());
+    assertThat(millis).isLessThan(200);
+  }
+
+  private static void awaitTwoLinks(ScriptedMesh mesh, Digits digits) throws Exception {
+    mesh.eventually(() -> assertThat(longestMillis(mesh, digits, 3, 2)).isLessThan(110));
+  }
+
+  /** Sends requests, which must all succeed, and returns the time of the slowest. */
+  private static long longestMillis(ScriptedMesh mesh, Digits digits, int entry, int requests) {
+    World world = mesh.world();
+    long longest = 0;
+    for (int i = 0; i < requests; i++) {
+      Duration start = world.now();
+      digits.classify(entry, i);
+      longest = Math.max(longest, world.now().minus(start).toMillis());
+      world.pass(Duration.ofMillis(500));
+    }
+    world.journal().note("the slowest of %d requests took %d ms".formatted(requests, longest));
+    return longest;
+  }
+
+  private static void setLink(ScriptedMesh mesh, int one, int other, boolean works) {
+    mesh.world().network().links().loss("node-" + one, "node-" + other, works ? 0 : 1);
+    mesh.world().network().links().loss("node-" + other, "node-" + one, works ? 0 : 1);
+  }
+}
