@@ -32,6 +32,12 @@ import java.util.stream.Stream;
  * by which its tokens lag behind the fastest engine's. Engines that have not loaded the model
  * compete with those that have. Without forecasts, it decides as {@link FirstToken} does.
  *
+ * <p>The requests of a batch slow each other: a prefill stalls all answers, and each context
+ * lengthens all steps. Both grow with the prompts, so each request in flight adds a share of the
+ * usual time to a first token. A prefill that repeats what another engine has cached is charged for
+ * each of them too. The two weights were tuned on the first halves of Mooncake's and Azure's
+ * conversation traces.
+ *
  * <p>Two rules come before the time. An engine that must push a model with a running request out of
  * memory is the last choice. Of the others, a preferred one with a free slot is the first.
  *
@@ -47,7 +53,14 @@ public final class FirstFinish implements Router {
   /** Differences below this come from the network, and must not scatter the loads of a model. */
   private static final double EQUAL_LOAD_NANOS = 20e6;
 
+  /** The cost of each request in flight, in usual times to a first token. */
+  private static final double CROWDING_WEIGHT = 0.5;
+
+  /** The cost of a repeated prefill for each request in flight, in times of that prefill. */
+  private static final double STALL_WEIGHT = 3;
+
   private final FirstToken firstToken = new FirstToken();
+  private final SlotTrials trials = new SlotTrials();
 
   /** The classes of choices, the best first. */
   private enum Rank {
@@ -58,7 +71,11 @@ public final class FirstFinish implements Router {
     INTERRUPTING
   }
 
-  private record Engine(NodeView node, Forecast forecast) {}
+  private record Engine(NodeView node, Forecast forecast) {
+    int running() {
+      return Math.min(node.load().inFlight(), node.load().limit());
+    }
+  }
 
   private record Choice(Engine engine, Rank rank, double nanos) {}
 
@@ -161,20 +178,38 @@ public final class FirstFinish implements Router {
                         && engine.node().hasFreeSlot()
                         && comparison.lagNanos(engine.forecast()) == 0);
     Optional<NodeView> warmest = FirstToken.warmest(all, prefills);
+    double crowdingNanos = CROWDING_WEIGHT * usualFirstTokenNanos(request, engines);
+    int mostRunning = engines.stream().mapToInt(Engine::running).max().orElse(0);
     List<Choice> choices = new ArrayList<>();
     for (Engine engine : engines) {
       NodeView node = engine.node();
       Forecast forecast = engine.forecast();
+      double repeatedNanos =
+          warmest.map(warm -> firstToken.repeatedNanos(request, node, warm, prefills)).orElse(0.0);
       double nanos =
           firstTokenNanos(request, engine, FirstToken.prefillAt(node, prefills), comparison)
-              + warmest
-                  .map(warm -> firstToken.repeatedNanos(request, node, warm, prefills))
-                  .orElse(0.0)
+              + repeatedNanos
+              + node.load().inFlight() * (crowdingNanos + STALL_WEIGHT * repeatedNanos)
               + (prefills.isEmpty() && forecast.loaded() ? 0 : comparison.lagNanos(forecast));
+      if (forecast.loaded()
+          && trials.isDue(all.view().nowNanos(), request.model(), node, mostRunning)) {
+        nanos -= Math.max(0, node.load().queueNanos() - node.load().serviceNanos());
+      }
       boolean untried = servedHere && firstToken.isUnmeasuredPeer(request, node, self, prefills);
       choices.add(new Choice(engine, rank(engine, untried), nanos));
     }
     return choices;
+  }
+
+  /** Returns the median of the measured engines, which one very slow engine does not move. */
+  private double usualFirstTokenNanos(Request request, List<Engine> engines) {
+    double[] times =
+        engines.stream()
+            .mapToDouble(engine -> (double) firstToken.serviceNanos(request, engine.node()))
+            .filter(nanos -> nanos > 0)
+            .sorted()
+            .toArray();
+    return times.length == 0 ? 0 : times[(times.length - 1) / 2];
   }
 
   private static Rank rank(Engine engine, boolean untried) {
@@ -250,5 +285,13 @@ public final class FirstFinish implements Router {
   @Override
   public void onLoad(long nowNanos, String model, NodeId node, Load load) {
     firstToken.onLoad(nowNanos, model, node, load);
+    trials.onLoad(nowNanos, model, node, load);
+  }
+
+  @Override
+  public void onSent(long nowNanos, Request request, RouteDecision decision) {
+    if (decision.action() instanceof RouteDecision.Action.Forward forward) {
+      trials.onSent(nowNanos, request.model(), forward.holder());
+    }
   }
 }

@@ -93,6 +93,38 @@ class FirstFinishTest {
     assertThat(chosenAt(THIRD)).containsExactly(LAPTOP);
   }
 
+  private void report(int number, Load load) {
+    views.put(Views.at(Views.bare(number), MILLI, load));
+    router.onLoad(0, Views.MODEL, Views.node(number), load);
+  }
+
+  @Test
+  void avoidsAFullerBatchWhoseFirstTokenComesSlightlySooner() {
+    engine(DESKTOP, speed(true, 2, 20));
+    engine(LAPTOP, speed(true, 2, 20));
+    report(DESKTOP, new Load(30, 64, 0, 100 * MILLI));
+    report(LAPTOP, new Load(2, 64, 0, 120 * MILLI));
+
+    assertThat(chosenAt(DESKTOP, THIRD)).containsExactly(LAPTOP);
+  }
+
+  @Test
+  void goesBeyondTheKnownSlotsOfAnEngineAgainOnlyIfTheyHaveRisen() {
+    engine(DESKTOP, speed(true, 2, 20));
+    engine(LAPTOP, speed(true, 2, 20));
+    Load full = new Load(1, 1, 4 * SECOND, 100 * MILLI);
+    report(DESKTOP, new Load(10, 64, 0, 100 * MILLI));
+    report(LAPTOP, full);
+    assertThat(chosenAt(THIRD)).containsExactly(LAPTOP);
+
+    router.onSent(0, Draws.REQUEST, router.route(Draws.REQUEST, view(THIRD), new Random(1)));
+    report(LAPTOP, full);
+    assertThat(chosenAt(THIRD)).containsExactly(DESKTOP);
+
+    report(LAPTOP, new Load(2, 2, 2 * SECOND, 100 * MILLI));
+    assertThat(chosenAt(THIRD)).containsExactly(LAPTOP);
+  }
+
   @Test
   void ignoresSmallDifferencesOfSpeed() {
     engine(DESKTOP, speed(true, 2, 20), 1, 100 * MILLI);
