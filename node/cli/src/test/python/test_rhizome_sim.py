@@ -8,7 +8,7 @@ import warnings
 
 import gymnasium
 from gymnasium.utils.env_checker import check_env
-from rhizome_sim import Node, Outcome, Request, RoutingEnv, Simulator, SimulatorError
+from rhizome_sim import Node, Outcome, Request, RoutingEnv, Simulator, SimulatorError, default_reward
 
 
 class RandomRouter:
@@ -63,6 +63,21 @@ class EnvironmentTest(unittest.TestCase):
         self.env.reset()
         self.assertEqual(self.play(1, 0), first)
         self.assertRaises(gymnasium.error.ResetNeeded, self.env.step, 0)
+
+    def test_a_rejection_earns_less_than_the_slowest_answer(self) -> None:
+        _, info = self.env.reset(seed=1)
+        request, node = info["request"], info["nodes"][0]
+        slowest = default_reward(Outcome(request, node, 10_000, None))
+        self.assertLess(default_reward(Outcome(request, node, 0, "overloaded")), slowest)
+        overloaded = {"tiers.edge.queue": 4, "tiers.edge.speed": 0.1, "workload.rate": 100, "workload.via": "far"}
+        with RoutingEnv("scenario.yaml", overloaded) as env:
+            env.reset(seed=1)
+            refusals, ended = 0, False
+            while not ended:
+                _, reward, ended, _, info = env.step(0)
+                refusals += len(info["refusals"])
+                self.assertLessEqual(reward, slowest * len(info["refusals"]))
+            self.assertGreater(refusals, 0)
 
     def test_refuses_an_action_outside_its_space(self) -> None:
         self.env.reset(seed=1)

@@ -20,7 +20,7 @@ import types
 import weakref
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -50,6 +50,7 @@ class Request:
     bytes: int
     key: str  # the affinity key; empty if there is none
     retry: bool  # true for a retry or a hedge that must avoid a node
+    deadline_ms: float = 0  # the whole time for which its client waits
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,12 @@ class Node:
     load_age_ms: float | None  # the age of its last report, if there is one
     cached_share: float  # the share of the prompt that it has cached
     price_per_gb: float
+    token_ms: float | None = None  # its engine's time for a token, once an answer has run there alone
+    answer_tokens: int | None = None  # the usual length of such answers
+    answered: bool = field(default=False, compare=False)  # in `route`: it has answered the inquiry in time
+
+
+_NO_NODE = Node("", "", "", False, 0, 0, 1, 0, 0, 0, 0, None, 0, 0)
 
 
 @dataclass(frozen=True)
@@ -80,13 +87,49 @@ class Outcome:
     node: Node
     latency_ms: float
     failure: str | None  # overloaded, refused, broken, silent, final, expired, or cancelled if another attempt won
+    first_token_ms: float | None = None  # from the sending to the start of a streamed answer
+
+
+@dataclass(frozen=True)
+class Report:
+    """A load that the deciding node has heard of, from a probe or with an answer."""
+
+    router: int
+    time_ms: float  # the time of its arrival
+    model: str
+    node: str
+    in_flight: int
+    limit: int
+    queue_ms: float
+    service_ms: float
+
+
+@dataclass(frozen=True)
+class Choice:
+    """A decision that asks for more than a node."""
+
+    node: Node | str
+    backup: Node | str | None = None  # may run the request too; the first answer wins
+    probe: Sequence[Node | str] = ()  # up to 16 nodes to ask for their load, for later decisions
+
+
+@dataclass(frozen=True)
+class Inquiry:
+    """Up to 16 nodes whose load a request waits for, before it is routed."""
+
+    nodes: Sequence[Node | str]
+    wait_ms: float = 100
 
 
 class Router(Protocol):
-    """The shape of a router. It may also have a method `on_outcome(self, outcome)`."""
+    """The shape of a router.
 
-    def route(self, request: Request, nodes: list[Node]) -> Node | str:
-        """Returns one of the nodes, or its name."""
+    It may also have `on_outcome(outcome)`, `on_load(report)`, `on_refusal(request)`,
+    and `inquire(request, nodes) -> Inquiry | None`.
+    """
+
+    def route(self, request: Request, nodes: list[Node]) -> Node | str | Choice:
+        """Returns one of the nodes, its name, or a `Choice`."""
 
 
 class SimulatorError(RuntimeError):
@@ -98,9 +141,13 @@ class _Step:
 
     def __init__(self, message: dict[str, Any]) -> None:
         self.request = Request(**message["request"]) if "request" in message else None
-        self.nodes = [Node(**node) for node in message.get("nodes", ())]
+        self.inquires = message["type"] == "inquire"
+        answered = message.get("answered") or ()
+        self.nodes = [Node(**node, answered=node["name"] in answered) for node in message.get("nodes", ())]
+        self.reports = [Report(**each) for each in message.get("reports", ())]
+        self.refusals = [Request(**each) for each in message.get("refusals", ())]
         self.outcomes = [
-            Outcome(Request(**each["request"]), Node(**each["node"]), each["latency_ms"], each["failure"])
+            Outcome(**{**each, "request": Request(**each["request"]), "node": Node(**each["node"])})
             for each in message["outcomes"]
         ]
         self.results: dict[str, Any] = message.get("results", {})
@@ -112,17 +159,40 @@ def _seed(seed: int) -> None:
         numpy.random.seed(seed % 2**32)
 
 
-def _answer(routers: Mapping[int, Router], step: _Step) -> dict[str, Any]:
-    """Gives each outcome to the router that caused it, and then asks for the step's decision."""
+def _create(make_router: Callable[[], Any]) -> tuple[dict[int, Any], list[str]]:
+    """Returns the routers, each made at its first use, and their optional methods that cost the simulator messages."""
+    unused = [make_router()]
+    methods = [name for name in ("inquire", "on_load", "on_refusal") if hasattr(unused[0], name)]
+    return defaultdict(lambda: unused.pop() if unused else make_router()), methods
+
+
+def _name(node: object, method: str = "route") -> str:
+    if not isinstance(node, Node | str):
+        raise TypeError(f"{method} returned {node!r}; return one of the nodes that it was given, or its name")
+    return node if isinstance(node, str) else node.name
+
+
+def _answer(routers: Mapping[int, Any], step: _Step) -> dict[str, Any]:
+    """Gives each report and outcome to its router, and then asks for the step's inquiry or decision."""
+    for report in step.reports:
+        routers[report.router].on_load(report)
+    for request in step.refusals:
+        routers[request.router].on_refusal(request)
     for outcome in step.outcomes:
         if on_outcome := getattr(routers[outcome.request.router], "on_outcome", None):
             on_outcome(outcome)
     if step.request is None:
         return {"type": "done"}
-    chosen = routers[step.request.router].route(step.request, step.nodes)
-    if not isinstance(chosen, Node | str):
-        raise TypeError(f"route returned {chosen!r}; return one of the nodes that it was given, or its name")
-    return {"type": "choice", "node": chosen if isinstance(chosen, str) else chosen.name}
+    router = routers[step.request.router]
+    if step.inquires:
+        asked = router.inquire(step.request, step.nodes) or Inquiry(())
+        if not isinstance(asked, Inquiry) or not 0 <= asked.wait_ms < float("inf"):
+            raise TypeError(f"inquire returned {asked!r:.200}; return None, or an Inquiry with a finite wait_ms >= 0")
+        return {"type": "ask", "nodes": [_name(n, "inquire") for n in asked.nodes], "wait_ms": float(asked.wait_ms)}
+    chosen = router.route(step.request, step.nodes)
+    choice = chosen if isinstance(chosen, Choice) else Choice(chosen)
+    backup = "" if choice.backup is None else _name(choice.backup)
+    return {"type": "choice", "node": _name(choice.node), "backup": backup, "probe": list(map(_name, choice.probe))}
 
 
 def _stop(process: "subprocess.Popen[str]") -> None:
@@ -149,7 +219,7 @@ class Simulator:
         if found is None:
             raise SimulatorError(f"there is no program {program!r}; put it on the PATH, or pass its path as program")
         command = [found, "sim", "episodes", str(scenario), *(f"--plugin={jar}" for jar in plugins)]
-        command += [f"--set={field}={value}" for field, value in (settings or {}).items()]
+        command += [f"--set={name}={value}" for name, value in (settings or {}).items()]
         self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
         self._finalizer = weakref.finalize(self, _stop, self._process)
         if self._exchange(None).get("protocol") != _PROTOCOL:
@@ -159,8 +229,8 @@ class Simulator:
     def run(self, make_router: Callable[[], Router], seed: int) -> dict[str, Any]:
         """Runs one seed with a new router at each node, and returns figures such as `mean_ms`."""
         _seed(seed)
-        routers: dict[int, Router] = defaultdict(make_router)
-        message = {"type": "reset", "seed": int(seed)}
+        routers, methods = _create(make_router)
+        message = {"type": "reset", "seed": int(seed), "methods": methods}
         while True:
             step = _Step(self._exchange(message))
             message = _answer(routers, step)
@@ -217,8 +287,9 @@ def observe(nodes: Sequence[Node]) -> "numpy.ndarray":
 
 
 def default_reward(outcome: Outcome) -> float:
-    """Charges an attempt its seconds, and one more if it failed."""
-    return -outcome.latency_ms / 1000 - (outcome.failure not in (None, "cancelled"))
+    """Charges an attempt its seconds. A failure also costs the whole deadline, so that every answer earns more."""
+    failed = outcome.failure not in (None, "cancelled")
+    return -(outcome.latency_ms + failed * (outcome.request.deadline_ms + 1000)) / 1000
 
 
 class RoutingEnv(_Env):
@@ -255,7 +326,7 @@ class RoutingEnv(_Env):
         """Starts the run that `--seeds` gives for the seed. Without one, draws it from `np_random`."""
         super().reset(seed=seed)
         run_seed = int(self.np_random.integers(2**31)) if seed is None else seed
-        first = self._advance({"type": "reset", "seed": run_seed})
+        first = self._advance({"type": "reset", "seed": run_seed, "methods": ["on_refusal"]})
         if not self._nodes:
             raise SimulatorError(f"the run with seed {run_seed} had no decision; check its workload and its Routes")
         return first
@@ -267,15 +338,17 @@ class RoutingEnv(_Env):
         if not self.action_space.contains(action):
             raise ValueError(f"the action is {action!r}; use an integer from 0 to {self._choices - 1}")
         observation, info = self._advance({"type": "choice", "node": self._nodes[action].name})
-        return observation, float(sum(map(self._reward, info["outcomes"]))), not self._nodes, False, info
+        outcomes = info["outcomes"] + [Outcome(request, _NO_NODE, 0, "refused") for request in info["refusals"]]
+        return observation, float(sum(map(self._reward, outcomes))), not self._nodes, False, info
 
     def _advance(self, message: dict[str, Any]) -> tuple["numpy.ndarray", dict[str, Any]]:
         step = _Step(self._simulator._exchange(message))
         self._nodes = shortlist(step.nodes, self._choices)
+        info = {"outcomes": step.outcomes, "refusals": step.refusals}
         if step.request is None:
             nothing = numpy.zeros((self._choices, _FEATURES), numpy.float32)
-            return nothing, {"outcomes": step.outcomes, "results": step.results}
-        return observe(self._nodes), {"outcomes": step.outcomes, "request": step.request, "nodes": list(self._nodes)}
+            return nothing, {**info, "results": step.results}
+        return observe(self._nodes), {**info, "request": step.request, "nodes": list(self._nodes)}
 
     def close(self) -> None:
         """Ends the simulator's process."""
@@ -319,8 +392,8 @@ def _serve() -> None:
     try:
         start = json.loads(sys.stdin.readline())
         _seed(start["seed"])
-        routers: dict[int, Router] = defaultdict(_load(start["file"], start["parameters"]))
-        send({"type": "done"})
+        routers, methods = _create(_load(start["file"], start["parameters"]))
+        send({"type": "done", "methods": methods})
         for line in sys.stdin:
             send(_answer(routers, _Step(json.loads(line))))
     except BaseException as error:

@@ -9,6 +9,7 @@ replicas: {count: 3, copied: 10%}
 fluctuation: {speed: 300%, every: 500ms}
 load: 70%
 admission: false
+processing: 0ms
 rtt: 500us
 jitter: 0%
 deadline: 1m

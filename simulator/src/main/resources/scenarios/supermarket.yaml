@@ -6,6 +6,7 @@ workers: 1
 service: 100ms
 load: 90%
 admission: false
+processing: 0ms
 rtt: 0ms
 deadline: 1h
 warmUp: 1m

@@ -391,6 +391,7 @@ public final class Dispatch {
     PendingAttempt answering = pending(attempt);
     if (answering != null && state == State.PENDING) {
       state = State.STREAMS;
+      router.onFirstToken(view.nowNanos(), request, answering.holder);
       pending.remove(answering);
       giveUpAll(view.nowNanos(), Failure.Kind.CANCELLED, steps);
       pending.add(answering);

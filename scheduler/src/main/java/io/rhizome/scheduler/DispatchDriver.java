@@ -170,7 +170,7 @@ public final class DispatchDriver {
           peer,
           dispatch.routerName(),
           () -> {
-            if (inquiry.onProbeEnded()) {
+            if (inquiry.onProbeEnded(port.view().nowNanos(), peer, peers)) {
               startAttempts();
             }
           });

@@ -31,6 +31,9 @@ public final class Peers {
   private final ModelRunTimes ownRuns;
   private volatile int count;
 
+  /** The period in which peers measure the load that they report. Real nodes measure each time. */
+  private long reportPeriodNanos;
+
   /** The latest end of any peer's back-off. Look-ups are skipped after this time. */
   private final AtomicLong refusedUntilNanos = new AtomicLong();
 
@@ -47,6 +50,14 @@ public final class Peers {
   public Peers(Supplier<List<Router>> routers, ModelRunTimes ownRuns) {
     this.routers = routers;
     this.ownRuns = ownRuns;
+  }
+
+  /**
+   * Makes ages count from the last multiple of a period, at which simulated peers measure. Call it
+   * before the first use.
+   */
+  public void setReportPeriod(long nanos) {
+    reportPeriodNanos = nanos;
   }
 
   /** Returns this node's {@link ModelRunTimes#nanos}, with which those of peers are compared. */
@@ -250,6 +261,10 @@ public final class Peers {
     Standing standing =
         reachability instanceof Reachability.Direct ? Standing.WELL : gossiped.standing();
     long measured = known.rttNanos(nowNanos);
+    if (reportPeriodNanos > 0 && age != Long.MAX_VALUE) {
+      age += Math.max(0, measured) / 2;
+      age += Math.floorMod(nowNanos - age, reportPeriodNanos);
+    }
     return new NodeView(
         gossiped.id(),
         outliers.isEjected(gossiped.id()) ? Standing.EJECTED : standing,

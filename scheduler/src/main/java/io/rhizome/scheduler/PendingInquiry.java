@@ -20,6 +20,7 @@ final class PendingInquiry {
   private final Request request;
   private final List<NodeId> nodes;
   private final long startedNanos;
+  private final List<NodeId> answered = new ArrayList<>();
   private int ended;
 
   PendingInquiry(Inquiry inquiry, Request request, ClusterView view, long deadlineNanos) {
@@ -35,7 +36,10 @@ final class PendingInquiry {
   }
 
   /** Counts a probe that was answered or has failed, and returns true if it was the last. */
-  boolean onProbeEnded() {
+  boolean onProbeEnded(long nowNanos, NodeId peer, Peers peers) {
+    if (peers.silentNanos(nowNanos, peer) <= nowNanos - startedNanos) {
+      answered.add(peer);
+    }
     return ++ended == probed.size();
   }
 
@@ -43,7 +47,11 @@ final class PendingInquiry {
   List<NodeView> answers(ClusterView view) {
     long waitedNanos = view.nowNanos() - startedNanos;
     return candidates(view).stream()
-        .filter(node -> !probed.contains(node.id()) || node.loadAgeNanos() <= waitedNanos)
+        .filter(
+            node ->
+                !probed.contains(node.id())
+                    || answered.contains(node.id())
+                    || node.loadAgeNanos() <= waitedNanos)
         .toList();
   }
 

@@ -90,6 +90,9 @@ public interface Router {
   /** Called when an attempt is started for a decision of this router. */
   default void onSent(long nowNanos, Request request, RouteDecision decision) {}
 
+  /** Called when a holder begins a streamed answer, before the outcome of that attempt. */
+  default void onFirstToken(long nowNanos, Request request, NodeId holder) {}
+
   /** Called when an attempt ends. */
   default void onOutcome(long nowNanos, Request request, Outcome outcome) {}
 

@@ -47,7 +47,22 @@ public final class EngineSpeeds {
       long tokenNanos,
       int answerTokens,
       int answers,
-      long timedMillis) {}
+      long timedMillis) {
+
+    /** Returns the forecast of an engine with these speeds, and the given state of its memory. */
+    public Forecast forecast(
+        boolean loaded, long minLoadNanos, long reloadNanos, boolean interrupts) {
+      return new Forecast(
+          loaded,
+          Math.max(loadNanos, minLoadNanos),
+          promptByteNanos,
+          tokenNanos,
+          answerTokens,
+          reloadNanos,
+          interrupts,
+          false);
+    }
+  }
 
   /**
    * One timed answer.

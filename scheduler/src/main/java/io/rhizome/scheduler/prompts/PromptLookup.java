@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,18 @@ public final class PromptLookup {
   public PromptLookup(Prompt prompt, PromptHistory history) {
     this.prompt = prompt;
     this.history = history;
+  }
+
+  /** Records the forecast of this node's own engines, if there is a choice, and then begins. */
+  public Probes begin(
+      Request request,
+      ClusterView view,
+      EngineCache here,
+      Supplier<@Nullable Forecast> ownForecast) {
+    if (view.holders(request.model()).all(0).size() > 1) {
+      history.onForecast(view.nowNanos(), view.self(), ownForecast.get());
+    }
+    return begin(request, view, here);
   }
 
   /** Chooses the holders to ask. {@code here} is the cache of this node's own engines. */

@@ -26,7 +26,8 @@ public interface Agent extends AutoCloseable {
       String model,
       long bytes,
       String key,
-      boolean retry) {}
+      boolean retry,
+      double deadlineMs) {}
 
   /** A node that may run the request, as the deciding node sees it. */
   record Candidate(
@@ -43,20 +44,58 @@ public interface Agent extends AutoCloseable {
       double estimateMs,
       @Nullable Double loadAgeMs,
       double cachedShare,
-      double pricePerGb) {}
+      double pricePerGb,
+      @Nullable Double tokenMs,
+      @Nullable Integer answerTokens) {}
 
   /** The end of the attempt that followed a decision. */
-  record Feedback(Question request, Candidate node, double latencyMs, @Nullable String failure) {}
+  record Feedback(
+      Question request,
+      Candidate node,
+      double latencyMs,
+      @Nullable String failure,
+      @Nullable Double firstTokenMs) {}
+
+  /** A load that one of the run's routers has heard of, from a probe or with an answer. */
+  record Report(
+      int router,
+      double timeMs,
+      String model,
+      String node,
+      int inFlight,
+      int limit,
+      double queueMs,
+      double serviceMs) {}
+
+  /** A decision, by the names of nodes. {@code backup} is empty if there is none. */
+  record Choice(String node, String backup, List<String> probe) {}
+
+  /** The nodes whose load a request waits for. */
+  record Ask(List<String> nodes, double waitMs) {}
 
   /**
-   * Returns the name of one of the nodes, of which there is at least one.
+   * The events since the agent's last call.
    *
-   * @param outcomes the attempts that have ended since the last call
+   * @param refusals the requests that no node could take, and that therefore had no decision
    */
-  String choose(Question request, List<Candidate> nodes, List<Feedback> outcomes);
+  record News(List<Feedback> outcomes, List<Report> reports, List<Question> refusals) {}
 
-  /** Takes the last outcomes of a complete run. */
-  void finish(List<Feedback> outcomes);
+  /** True if the agent's routers have this optional method, such as {@code inquire}. */
+  boolean hasMethod(String name);
+
+  /** Returns the nodes to ask before a request's first decision. */
+  Ask inquire(Question request, List<Candidate> nodes, News news);
+
+  /**
+   * Chooses among the nodes, of which there is at least one.
+   *
+   * @param answered the nodes that have answered the request's inquiry; null if there was none
+   */
+  Choice choose(
+      Question request, List<Candidate> nodes, @Nullable List<String> answered, News news);
+
+  /** Takes the last events of a complete run. */
+  void finish(News news);
 
   @Override
   default void close() {}

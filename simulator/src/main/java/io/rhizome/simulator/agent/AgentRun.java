@@ -7,13 +7,20 @@ import io.rhizome.simulator.routing.RoutingMesh;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Connects the routers of one run to its agent. Not thread-safe. */
 public final class AgentRun {
-  private final Agent agent;
+  final Agent agent;
 
   /** Holds at most the attempts that were in flight after the last decision. */
   private final List<Agent.Feedback> outcomes = new ArrayList<>();
+
+  /** Stays empty unless the agent reads reports. Probes follow from decisions, which empty it. */
+  private final List<Agent.Report> reports = new ArrayList<>();
+
+  private final List<Agent.Question> refusals = new ArrayList<>();
 
   private int routers;
   private long decisions;
@@ -27,40 +34,58 @@ public final class AgentRun {
     try (Agent agent = source.open(seed)) {
       AgentRun run = new AgentRun(agent);
       T result = simulation.apply(run);
-      agent.finish(run.takeOutcomes());
+      agent.finish(run.takeNews());
       return result;
     }
   }
 
   /** Returns the choices for a mesh scenario, with the agent as the router. */
-  public MeshChoices replaceRouter(MeshChoices choices) {
+  public MeshChoices replaceRouter(MeshChoices choices, ToLongFunction<String> deadlineNanos) {
     return new MeshChoices(
         choices.routers(),
-        () -> new AgentRouter(this, routers++, ClusterView::name),
+        () -> new AgentRouter(this, routers++, ClusterView::name, deadlineNanos),
         choices.placement());
   }
 
   /** Returns the routers for a routing scenario, whose nodes are named by their numbers. */
-  public RoutingMesh.RouterSource routerSource() {
+  public RoutingMesh.RouterSource routerSource(long deadlineNanos) {
     return (mesh, node) ->
-        new AgentRouter(this, routers++, (view, id) -> String.valueOf(RoutingMesh.number(id)));
+        new AgentRouter(
+            this,
+            routers++,
+            (view, id) -> String.valueOf(RoutingMesh.number(id)),
+            model -> deadlineNanos);
   }
 
+  /** Returns the number that the next decision will have. */
   long nextDecision() {
-    return decisions++;
+    return decisions;
   }
 
-  String choose(Agent.Question request, List<Agent.Candidate> nodes) {
-    return agent.choose(request, nodes, takeOutcomes());
+  Agent.Choice choose(
+      Agent.Question request, List<Agent.Candidate> nodes, @Nullable List<String> answered) {
+    decisions++;
+    return agent.choose(request, nodes, answered, takeNews());
+  }
+
+  void onRefusal(Agent.Question request) {
+    refusals.add(request);
+  }
+
+  void onReport(Agent.Report report) {
+    reports.add(report);
   }
 
   void onOutcome(Agent.Feedback outcome) {
     outcomes.add(outcome);
   }
 
-  private List<Agent.Feedback> takeOutcomes() {
-    List<Agent.Feedback> taken = List.copyOf(outcomes);
+  Agent.News takeNews() {
+    Agent.News taken =
+        new Agent.News(List.copyOf(outcomes), List.copyOf(reports), List.copyOf(refusals));
+    refusals.clear();
     outcomes.clear();
+    reports.clear();
     return taken;
   }
 }

@@ -9,6 +9,7 @@ import io.rhizome.simulator.cli.compare.PlotReport;
 import io.rhizome.simulator.cli.compare.PolicyReport;
 import io.rhizome.simulator.cli.compare.PolicyRuns;
 import io.rhizome.simulator.cli.compare.PolicySummary;
+import io.rhizome.simulator.cli.compare.Provenance;
 import io.rhizome.simulator.cli.compare.RunFiles;
 import io.rhizome.simulator.cli.compare.Sweep;
 import io.rhizome.simulator.cli.compare.Variant;
@@ -23,7 +24,6 @@ import io.rhizome.simulator.scenario.TimelineSample;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.InputException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,7 +33,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -173,7 +172,7 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private int run(Scenario scenario) throws IOException {
-    String commit = commit();
+    String commit = Provenance.commit();
     int broken = 0;
     for (long seed : seeds.all().toArray()) {
       Outcome outcome = ScenarioRun.of(scenario, new Origin(file, seed, commit), listener(seed));
@@ -202,6 +201,11 @@ final class RunCommand implements Callable<Integer> {
     List<PolicySummary> summaries =
         new PolicyRuns(variants, seeds.all().boxed().toList(), progress())
             .run(threads, new PolicyReport(json, spec.commandLine().getOut()), csv);
+    if (json) {
+      notes.add(PolicyReport.origin(variants));
+    } else {
+      tell(PolicyReport.origin(variants));
+    }
     PlotReport plots = new PlotReport(summaries);
     if (csv != null) {
       plots.writeFiles(csv);
@@ -268,7 +272,7 @@ final class RunCommand implements Callable<Integer> {
     return row -> progress.accept("seed " + seed + ", " + row.second() + " s");
   }
 
-  private void print(Scenario scenario, Outcome outcome) {
+  private void print(Scenario scenario, Outcome outcome) throws IOException {
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
       ObjectNode line = JSON.createObjectNode();
@@ -278,6 +282,8 @@ final class RunCommand implements Callable<Integer> {
       line.put("false_deaths", outcome.falseDeaths());
       line.put("packets", outcome.packets());
       line.put("hash", Long.toHexString(outcome.hash()));
+      line.put("release", Provenance.release());
+      line.putObject("inputs").put(file, Provenance.digestText(ScenarioFiles.text(file)));
       if (outcome.converged() != null) {
         line.put("converged_s", outcome.converged().toMillis() / 1e3);
       }
@@ -315,15 +321,5 @@ final class RunCommand implements Callable<Integer> {
       text.append(row.sentBytes()).append('\n');
     }
     Files.writeString(file, text, StandardCharsets.UTF_8);
-  }
-
-  private static String commit() throws IOException {
-    Properties build = new Properties();
-    try (InputStream in = RunCommand.class.getResourceAsStream("/rhizome-build.properties")) {
-      if (in != null) {
-        build.load(in);
-      }
-    }
-    return build.getProperty("commit", "unknown");
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.DispatchDriver;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Request;
@@ -29,7 +30,7 @@ final class MeshClient implements MeshRequest.Caller {
 
   void send() {
     Arrivals.Item item = cargo.item;
-    long deadlineNanos = sentNanos + run.world.deadlineNanos(cargo.model);
+    long deadlineNanos = sentNanos + run.world.deadlineNanos(item.model());
     run.simulation.queue().at(deadlineNanos, () -> end(Ending.EXPIRED, null));
     travel(
         item.site(),
@@ -38,7 +39,9 @@ final class MeshClient implements MeshRequest.Caller {
         () -> {
           if (entry.isRunning()) {
             entry.placement.countEntry(item.model());
-            Request request = Request.entering(item.model(), 0, item.bytes());
+            Request request =
+                Request.entering(item.model(), 0, item.bytes())
+                    .withSize(item.bytes(), item.prompt() == null ? Cost.ROW_WORK : 0);
             new MeshRequest(entry, cargo, request, deadlineNanos, this).start();
           } else {
             receive(0, () -> end(Ending.UNAVAILABLE, null));

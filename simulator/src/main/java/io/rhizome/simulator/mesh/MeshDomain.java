@@ -4,6 +4,7 @@ package io.rhizome.simulator.mesh;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.Peers;
@@ -46,6 +47,7 @@ final class MeshDomain {
         new Peers(
             () -> chosen == null ? node.policy.routers(engine) : List.of(chosen),
             runner instanceof WorkerRunner workers ? workers.runTimes : new ModelRunTimes());
+    peers.setReportPeriod(node.run.world.scenario().loadAge().toNanos());
   }
 
   void renewReport() {
@@ -53,20 +55,20 @@ final class MeshDomain {
   }
 
   Load reportedLoad(String model) {
-    return (report == null ? runner.load() : report).withModelNanos(peers.ownModelNanos(model));
+    return peers.report(node.nowNanos(), report == null ? runner.load() : report, model);
   }
 
   Router router(Request request) {
     return chosen == null ? node.policy.router(request, engine) : chosen;
   }
 
-  ClusterView view() {
+  ClusterView view(Request request) {
     MembershipView members = node.membership();
     if (members.version() != membersVersion) {
       membersVersion = members.version();
       peers.retain(members.members().keySet());
     }
-    return node.policy.view(peers, runner::load);
+    return node.policy.view(peers, runner::load, request);
   }
 
   /** Returns the payload that this node's router adds to a load report, or null. */
@@ -105,27 +107,36 @@ final class MeshDomain {
         MeshLinks.Traffic.CONTROL,
         PROBE_BYTES + (long) Integer.BYTES * Prompt.hashCount(prompt.bytes()),
         () -> true,
-        there -> {
-          MeshDomain asked = there.domain(model);
-          Load load = asked.reportedLoad(model);
-          RouterPayload payload = model.isEmpty() ? null : asked.payload(model);
-          CacheReport cached =
-              asked.runner instanceof EngineRunner held && !prompt.isEmpty()
-                  ? held.cache.report(prompt)
-                  : null;
-          there.reply(
-              node,
-              MeshLinks.Traffic.CONTROL,
-              PROBE_BYTES,
-              () -> {
-                peers.onLoad(node.nowNanos(), askedAt, peer, model, load);
-                if (payload != null) {
-                  peers.onPayload(node.nowNanos(), peer, model, payload);
-                }
-                answered.accept(cached, load);
-                ended.run();
-              });
-        },
+        there ->
+            there.process(
+                () -> {
+                  MeshDomain asked = there.domain(model);
+                  Load load = asked.reportedLoad(model);
+                  RouterPayload payload = model.isEmpty() ? null : asked.payload(model);
+                  CacheReport cached =
+                      asked.runner instanceof EngineRunner held && !prompt.isEmpty()
+                          ? held.cache.report(prompt)
+                          : null;
+                  Forecast forecast =
+                      asked.runner instanceof EngineRunner held ? held.forecast() : null;
+                  there.reply(
+                      node,
+                      MeshLinks.Traffic.CONTROL,
+                      PROBE_BYTES,
+                      () ->
+                          node.process(
+                              () -> {
+                                if (runner instanceof EngineRunner own) {
+                                  own.history.onForecast(node.nowNanos(), peer, forecast);
+                                }
+                                peers.onLoad(node.nowNanos(), askedAt, peer, model, load);
+                                if (payload != null) {
+                                  peers.onPayload(node.nowNanos(), peer, model, payload);
+                                }
+                                answered.accept(cached, load);
+                                ended.run();
+                              }));
+                }),
         () -> {
           onFailure(peer, false);
           ended.run();

@@ -16,6 +16,7 @@ import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.prompts.PrefixIndex;
 import io.rhizome.scheduler.resilience.Resilience;
 import io.rhizome.simulator.SimNode;
+import io.rhizome.simulator.SimProcessor;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.mesh.MeshLayout.Location;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
@@ -62,6 +63,7 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
   /** The domain of each language model, and that of the workers under the empty name. */
   private final SortedMap<String, MeshDomain> domains = new TreeMap<>();
 
+  private final SimProcessor processor;
   private final boolean placing;
   private List<Residency> resident = List.of();
 
@@ -74,6 +76,9 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
     policy = run.world.inputs().policy().open(run.choices.routers(), this);
     PlacementPolicy rules = run.choices.placement().apply(policy);
     TierSetup tier = machine.site().tier();
+    processor =
+        new SimProcessor(
+            run.simulation.time(), run.simulation.queue(), tier.processing().toNanos());
     models =
         new SimModels(
             run.simulation,
@@ -157,6 +162,11 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
                         : new QueueRunner(this)))
         : domains.computeIfAbsent(
             model, name -> new MeshDomain(this, new EngineRunner(this, prefixes, name, engine)));
+  }
+
+  /** Handles a message that has arrived, after the node's own work on it. */
+  void process(Runnable handler) {
+    processor.process(ifRunning(handler));
   }
 
   void renewReports() {

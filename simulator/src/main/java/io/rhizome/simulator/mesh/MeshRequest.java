@@ -106,6 +106,10 @@ final class MeshRequest implements DispatchDriver.Port {
   /** Routes the request. A prompt that enters here first waits for the holders' reports. */
   void start() {
     node.open.add(this);
+    node.process(this::lookUp);
+  }
+
+  private void lookUp() {
     TraceRequest traced = cargo.item.prompt();
     if (traced == null || !request.isEntering()) {
       route();
@@ -114,7 +118,8 @@ final class MeshRequest implements DispatchDriver.Port {
     EngineRunner engine = (EngineRunner) domain.runner;
     PromptLookup asking = new PromptLookup(traced.prompt(), engine.history);
     lookup = asking;
-    PromptLookup.Probes probes = asking.begin(request, domain.view(), engine.cache);
+    PromptLookup.Probes probes =
+        asking.begin(request, domain.view(request), engine.cache, engine::forecast);
     domain.probeLoad(probes.background(), request.model());
     probes.awaited().forEach((peer, prompt) -> ask(asking, peer, prompt));
     schedule(this::route, arrivedNanos + (probes.awaited().isEmpty() ? 0 : probes.waitNanos()));
@@ -147,7 +152,7 @@ final class MeshRequest implements DispatchDriver.Port {
 
   @Override
   public ClusterView view() {
-    return lookup == null ? domain.view() : lookup.over(domain.view());
+    return lookup == null ? domain.view(request) : lookup.over(domain.view(request));
   }
 
   @Override
@@ -325,7 +330,9 @@ final class MeshRequest implements DispatchDriver.Port {
 
     private void reply(long bytes, Runnable arrival) {
       cargo.bytes +=
-          Objects.requireNonNull(there).node.reply(node, Traffic.REQUEST, bytes, arrival);
+          Objects.requireNonNull(there)
+              .node
+              .reply(node, Traffic.REQUEST, bytes, () -> node.process(arrival));
     }
 
     @Override

@@ -144,7 +144,14 @@ public final class MeshWorld {
     return layout.selectMachines("workload.via", List.of(name));
   }
 
-  long deadlineNanos(ModelSetup model) {
+  /** True if any model is a language model. */
+  public boolean hasEngine() {
+    return modelNames().stream().anyMatch(name -> model(name).engine() != null);
+  }
+
+  /** Returns the time for which the clients of a model wait. */
+  public long deadlineNanos(String name) {
+    ModelSetup model = model(name);
     Duration usual = model.engine() == null ? DEFAULT_DEADLINE : DEFAULT_ENGINE_DEADLINE;
     return Objects.requireNonNullElse(scenario.workload().deadline(), usual).toNanos();
   }

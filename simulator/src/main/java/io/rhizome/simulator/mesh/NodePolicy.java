@@ -44,7 +44,7 @@ public interface NodePolicy extends PlacementPolicy {
   Limits limits(Request request);
 
   /** Returns the view that routers get. */
-  ClusterView view(Peers peers, Supplier<Load> ownLoad);
+  ClusterView view(Peers peers, Supplier<Load> ownLoad, Request request);
 
   /** Returns the place of a member. */
   Place place(Member member);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.scheduler.admission.AdmissionLanes;
 import io.rhizome.scheduler.admission.Ticket;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.routing.Workers;
@@ -19,7 +21,7 @@ final class WorkerRunner implements ModelRunner {
 
   private final MeshNode node;
   private final Workers workers;
-  private final Admission<Work> admission;
+  private final AdmissionLanes<Work> admission;
 
   private record Work(String model, double nanos, Listener listener) {}
 
@@ -29,7 +31,7 @@ final class WorkerRunner implements ModelRunner {
     int count = Math.max(1, tier.workers());
     this.node = node;
     this.workers = new Workers(simulation.time(), simulation.queue(), count, tier.speed());
-    this.admission = new Admission<>(AdmissionConfig.of(count, tier.queue()));
+    this.admission = new AdmissionLanes<>(AdmissionConfig.of(count, tier.queue()));
   }
 
   @Override
@@ -41,7 +43,8 @@ final class WorkerRunner implements ModelRunner {
   public Runnable run(Request request, Arrivals.Item item, long deadlineNanos, Listener listener) {
     Work work = new Work(item.model(), item.workNanos(), listener);
     Ticket<Work> ticket = new Ticket<>(item.model(), "", request.priority(), deadlineNanos, work);
-    apply(admission.offer(node.nowNanos(), ticket));
+    ticket.setCost(runTimes.workerNanos(item.model(), request.work()));
+    apply(admission.offer(node.nowNanos(), ticket, 1));
     return () -> admission.cancel(node.nowNanos(), ticket);
   }
 
@@ -61,7 +64,7 @@ final class WorkerRunner implements ModelRunner {
 
   private void finish(Ticket<Work> ticket, long ranNanos) {
     node.placement.countRun(ticket.work().model(), ranNanos);
-    runTimes.add(ticket.work().model(), ranNanos);
+    runTimes.add(node.nowNanos(), ticket.work().model(), Cost.ROW_WORK, ranNanos, ranNanos);
     apply(admission.onEnd(node.nowNanos(), ticket, ranNanos));
     ticket.work().listener().onEnd(0);
   }

@@ -3,12 +3,14 @@ package io.rhizome.simulator.routing;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A node's view at one instant, combining gossip, policy and feedback from earlier requests. */
 final class LearntView implements ClusterView {
@@ -16,12 +18,14 @@ final class LearntView implements ClusterView {
   private final NodeKnowledge knowledge;
   private final long nowNanos;
   private final boolean board;
+  private final Request routed;
 
   /** The only peers in this view; empty for all. It saves describing peers that cannot serve. */
   private final Set<NodeId> only;
 
-  LearntView(RoutedNode node, Set<NodeId> only) {
-    this.only = only;
+  LearntView(RoutedNode node, Request routed) {
+    this.routed = routed;
+    this.only = routed.path().only();
     this.node = node;
     this.knowledge = node.mesh.knowledge();
     this.nowNanos = node.now();
@@ -45,35 +49,50 @@ final class LearntView implements ClusterView {
 
   @Override
   public Optional<NodeView> node(NodeId id) {
+    // A board has newer service times than the costs that came with messages.
+    return board || routed.work() == 0
+        ? read(id)
+        : read(id).map(seen -> seen.forWork(cost(id, routed.model()), routed.work()));
+  }
+
+  @Override
+  public @Nullable Cost cost(NodeId id, String model) {
+    return id.equals(node.id)
+        ? node.peers.ownCost(nowNanos, model)
+        : node.peers.cost(nowNanos, id, model);
+  }
+
+  private Optional<NodeView> read(NodeId id) {
     int number = RoutingMesh.number(id);
     if (number == node.number) {
       return Optional.of(
-          NodeView.here(
-              id, board ? node.reportedLoad() : node.load(), knowledge.place(number, number)));
+          withBoard(NodeView.here(id, node.load(), knowledge.place(number, number)), number));
     }
     boolean visible = (only.isEmpty() || only.contains(id)) && knowledge.uses(node.number, number);
-    return visible ? Optional.of(peer(id, number)) : Optional.empty();
+    return visible ? Optional.of(withBoard(peer(id, number), number)) : Optional.empty();
   }
 
   private NodeView peer(NodeId id, int number) {
-    NodeView learnt =
-        node.peers.learnt(
-            nowNanos,
-            NodeView.unheard(
-                id,
-                knowledge.suspects(node.number, number),
-                knowledge.reachability(node.number, number),
-                node.mesh.setup().rtt().nanos(node.number, number),
-                knowledge.place(node.number, number)));
+    return node.peers.learnt(
+        nowNanos,
+        NodeView.unheard(
+            id,
+            knowledge.suspects(node.number, number),
+            knowledge.reachability(node.number, number),
+            node.mesh.setup().rtt().nanos(node.number, number),
+            knowledge.place(node.number, number)));
+  }
+
+  private NodeView withBoard(NodeView learnt, int number) {
     return board
         ? new NodeView(
-            id,
+            learnt.id(),
             learnt.standing(),
             learnt.reachability(),
             learnt.rttNanos(),
             learnt.transferNanosPerKib(),
             node.mesh.node(number).reportedLoad(),
-            0,
+            node.mesh.node(number).reportAgeNanos(),
             learnt.outstanding(),
             learnt.place())
         : learnt;
@@ -82,6 +101,11 @@ final class LearntView implements ClusterView {
   @Override
   public long retryNanos(NodeId holder, Request request) {
     return node.peers.retryNanos(nowNanos, holder, request);
+  }
+
+  @Override
+  public long modelNanos(NodeId id, String model) {
+    return id.equals(node.id) ? node.peers.ownModelNanos(model) : node.peers.modelNanos(id, model);
   }
 
   @Override

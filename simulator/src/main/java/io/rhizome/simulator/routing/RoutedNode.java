@@ -5,13 +5,16 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.scheduler.admission.AdmissionLanes;
 import io.rhizome.scheduler.resilience.Resilience;
+import io.rhizome.simulator.SimProcessor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -30,18 +33,21 @@ final class RoutedNode {
   final Resilience resilience = Resilience.defaults();
   final Peers peers;
   final Workers workers;
+  final SimProcessor processor;
   final List<SimulatedRequest> open = new ArrayList<>();
 
   /** The tasks routed to this node that have not started. Read by {@link Omniscient}. */
   final List<WorkerTask> expected = new ArrayList<>();
 
   private final ColdLoad model;
-  private final @Nullable Admission<SimulatedRun> admission;
+  private final ModelRunTimes runTimes = new ModelRunTimes();
+  private final @Nullable AdmissionLanes<SimulatedRun> admission;
   private final List<Runnable> held = new ArrayList<>();
 
   /** The load that this node reports; null if that is always the current one. */
   private @Nullable Load report;
 
+  private long reportNanos;
   private boolean hung;
   boolean down;
 
@@ -57,10 +63,12 @@ final class RoutedNode {
     this.model = new ColdLoad(this, !spec.cold());
     this.admission =
         setup.admission() && spec.workers() > 0
-            ? new Admission<>(AdmissionConfig.of(spec.workers(), setup.queueCapacity()))
+            ? new AdmissionLanes<>(AdmissionConfig.of(spec.workers(), setup.queueCapacity()))
             : null;
-    this.peers = new Peers(() -> List.of(router));
+    this.peers = new Peers(() -> List.of(router), runTimes);
     peers.retain(mesh.ids());
+    peers.setReportPeriod(setup.reports().ageNanos());
+    processor = new SimProcessor(mesh.time(), mesh.queue(), setup.processingNanos());
   }
 
   long now() {
@@ -68,7 +76,7 @@ final class RoutedNode {
   }
 
   ClusterView view(Request request) {
-    return new LearntView(this, request.path().only());
+    return new LearntView(this, request);
   }
 
   Load load() {
@@ -80,6 +88,11 @@ final class RoutedNode {
 
   void renewReport() {
     report = load();
+    reportNanos = now();
+  }
+
+  long reportAgeNanos() {
+    return report == null ? 0 : now() - reportNanos;
   }
 
   Load reportedLoad() {
@@ -124,7 +137,7 @@ final class RoutedNode {
   }
 
   private void replyToProbe(RoutedNode asker, String model, long askedAt, Runnable ended) {
-    Load load = reportedLoad();
+    Load load = peers.report(now(), reportedLoad(), model);
     RouterPayload payload = routerPayload(model);
     mesh.send(
         this,
@@ -158,10 +171,11 @@ final class RoutedNode {
     mesh.observer()
         .onOffered(
             now(),
-            admission == null ? workers.present() : admission.running() + admission.waiting(),
+            admission == null ? workers.present() : admission.load(now()).inFlight(),
             mesh.servers());
     if (admission != null) {
-      applyChange(admission.offer(now(), run.ticket()));
+      run.ticket().setCost(runTimes.workerNanos(run.request.model(), run.request.work()));
+      applyChange(admission.offer(now(), run.ticket(), 1));
     } else if (workers.hasRoom(mesh.setup().queueCapacity())) {
       run.begin();
     } else {
@@ -171,6 +185,7 @@ final class RoutedNode {
 
   void ended(SimulatedRun run, long ranNanos) {
     if (admission != null) {
+      runTimes.add(now(), run.request.model(), run.request.work(), ranNanos, ranNanos);
       applyChange(admission.onEnd(now(), run.ticket(), ranNanos));
     }
   }

@@ -156,6 +156,10 @@ public final class RoutingMesh {
   public void enter(ClientRequest call) {
     observer.onEntered(call);
     RoutedNode node = nodes[call.entry()];
+    node.processor.process(() -> begin(node, call));
+  }
+
+  private void begin(RoutedNode node, ClientRequest call) {
     if (node.down) {
       observer.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);
     } else {
@@ -206,14 +210,17 @@ public final class RoutingMesh {
             links.send(
                 from.number,
                 to,
-                () -> {
-                  RoutedNode receiver = nodes[to];
-                  if (receiver.down) {
-                    reset(receiver, from, refused);
-                  } else {
-                    receiver.runOrDefer(() -> arrival.accept(receiver));
-                  }
-                }));
+                () ->
+                    nodes[to].processor.process(() -> deliver(from, nodes[to], arrival, refused))));
+  }
+
+  private void deliver(
+      RoutedNode from, RoutedNode receiver, Consumer<RoutedNode> arrival, Runnable refused) {
+    if (receiver.down) {
+      reset(receiver, from, refused);
+    } else {
+      receiver.runOrDefer(() -> arrival.accept(receiver));
+    }
   }
 
   /** Delivers a connection reset. */

@@ -15,6 +15,7 @@ import java.util.List;
  * @param serviceNanos the mean service time on an undisturbed worker of speed 1
  * @param reports how nodes learn the loads of others
  * @param loadNanos the time to load the model from disk
+ * @param processingNanos the time that a node needs for each message that it receives
  */
 public record Setup(
     List<Spec> nodes,
@@ -25,7 +26,8 @@ public record Setup(
     int queueCapacity,
     long serviceNanos,
     Reports reports,
-    long loadNanos) {
+    long loadNanos,
+    long processingNanos) {
   /**
    * The load reports of a mesh. With a board, this is the periodic update model of M. Mitzenmacher,
    * "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
@@ -42,7 +44,10 @@ public record Setup(
     nodes = List.copyOf(nodes);
   }
 
-  /** Creates a setup in which all nodes start with the model loaded. */
+  /**
+   * Creates a setup in which all nodes start with the model loaded, and process messages in no
+   * time.
+   */
   public Setup(
       List<Spec> nodes,
       Rtt rtt,
@@ -52,7 +57,7 @@ public record Setup(
       int queueCapacity,
       long serviceNanos,
       Reports reports) {
-    this(nodes, rtt, jitter, loss, admission, queueCapacity, serviceNanos, reports, 0);
+    this(nodes, rtt, jitter, loss, admission, queueCapacity, serviceNanos, reports, 0, 0);
   }
 
   /** Returns true if any node starts cold, which enables loading on demand. */

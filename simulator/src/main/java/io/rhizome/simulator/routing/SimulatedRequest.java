@@ -182,7 +182,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
       tellClient(failure == null ? null : failure.kind());
       return;
     }
-    Load load = node.reportedLoad();
+    Load load = node.peers.report(node.now(), node.reportedLoad(), request.model());
     RouterPayload payload = node.routerPayload(request.model());
     boolean full = failure != null && failure.kind() == Failure.Kind.OVERLOADED;
     RelayedLoad other = full ? HopErrors.elsewhere(request, node.view(request), node.random) : null;

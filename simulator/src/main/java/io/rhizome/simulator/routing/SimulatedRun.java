@@ -7,6 +7,7 @@ import io.rhizome.scheduler.admission.Ticket;
 
 /** A local attempt, which passes admission control and then runs on a worker. */
 final class SimulatedRun {
+  final Request request;
   private final RoutedNode node;
   private final SimulatedRequest.Local attempt;
   private final WorkerTask job;
@@ -14,7 +15,7 @@ final class SimulatedRun {
 
   SimulatedRun(
       RoutedNode node, SimulatedRequest asked, SimulatedRequest.Local attempt, WorkerTask job) {
-    Request request = asked.request();
+    this.request = asked.request();
     this.node = node;
     this.attempt = attempt;
     this.job = job;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.routing;
 
+import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import io.rhizome.simulator.data.RunTimes;
@@ -33,7 +34,8 @@ public record Trial(
     List<Double> keyWeights,
     @Nullable Replication replication) {
   private static final long SLACK_NANOS = 1_000_000_000L;
-  private static final Request REQUEST = Request.entering("m", 0, 1_000);
+  private static final Request REQUEST =
+      Request.entering("m", 0, 1_000).withSize(1_000, Cost.ROW_WORK);
 
   public Trial {
     entryWeights = List.copyOf(entryWeights);
@@ -108,7 +110,7 @@ public record Trial(
     }
     if (tally.ends() != arrivals.count()) {
       throw new IllegalStateException(
-          "%s, seed %d: %d requests arrived, but %d ended"
+          "%s, seed %d: %d requests arrived, but %d ended; if the nodes cannot keep up with their messages, lower processing or load"
               .formatted(policy, demandSeed, arrivals.count(), tally.ends()));
     }
     return tally;

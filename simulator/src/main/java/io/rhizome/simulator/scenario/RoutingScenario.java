@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param distribution the distribution of service times; default exponential
  * @param admission false for plain queues in order of arrival; default true
  * @param queue the most requests that wait at a server
+ * @param processing the time that a node needs for each request, answer or probe that it receives
  * @param loadAge the period in which a server renews the load that it reports; default always
  * @param loadBoard true if all servers see all reported loads at once, without messages
  * @param keys optional affinity keys of the requests
@@ -66,6 +67,7 @@ public record RoutingScenario(
     Distribution distribution,
     Boolean admission,
     Integer queue,
+    Duration processing,
     Duration loadAge,
     boolean loadBoard,
     @Nullable Keys keys,
@@ -239,6 +241,7 @@ public record RoutingScenario(
       @Nullable Distribution distribution,
       @Nullable Boolean admission,
       @Nullable Integer queue,
+      @Nullable Duration processing,
       @Nullable Duration loadAge,
       boolean loadBoard,
       @Nullable Keys keys,
@@ -267,6 +270,7 @@ public record RoutingScenario(
     this.admission = SetupFields.or(admission, true);
     this.queue = SetupFields.queue(queue, this.admission);
     this.loadAge = SetupFields.loadAge(loadAge);
+    this.processing = SetupFields.processing(processing);
     this.loadBoard = loadBoard;
     this.keys = keys;
     this.replicas = replicas;
@@ -470,7 +474,8 @@ public record RoutingScenario(
             queue,
             serviceNanos,
             new Setup.Reports(loadAge.toNanos(), loadBoard),
-            cold == null ? 0 : cold.loading().toNanos());
+            cold == null ? 0 : cold.loading().toNanos(),
+            processing.toNanos());
     return new Trial(
         setup,
         weights,

@@ -69,6 +69,14 @@ final class SetupFields {
     return age;
   }
 
+  /** Returns a node's time for one message. The default is about that of a warm node under load. */
+  static Duration processing(@Nullable Duration given) {
+    Duration time = pause("processing", given, Duration.ofNanos(50_000));
+    require(
+        time.toMillis() <= 1_000, "processing must be at most 1s, not " + time.toMillis() + "ms");
+    return time;
+  }
+
   static void require(boolean holds, String message) {
     if (!holds) {
       throw new IllegalArgumentException(message);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.scenario;
 
+import java.time.Duration;
+
 /**
  * The machines and the uplink of each site of a tier.
  *
@@ -9,6 +11,7 @@ package io.rhizome.simulator.scenario;
  *     control
  * @param queue the most requests that wait for a worker
  * @param speed divides the run times of all models
+ * @param processing the time that a node needs for each request, answer or probe that it receives
  * @param memory the memory of a machine for models
  * @param pricePerHour the price of a machine while it has a model loaded
  * @param bandwidth the rate of the uplink in each direction
@@ -20,6 +23,7 @@ public record TierSetup(
     Boolean admission,
     Integer queue,
     Double speed,
+    Duration processing,
     DataSize memory,
     Double pricePerHour,
     Bandwidth bandwidth,
@@ -35,6 +39,7 @@ public record TierSetup(
     admission = SetupFields.or(admission, true);
     queue = SetupFields.queue(queue, admission);
     speed = SetupFields.number("speed", speed, 1, 0.001, 1_000);
+    processing = SetupFields.processing(processing);
     memory = SetupFields.or(memory, DataSize.parse("64GB"));
     pricePerHour = SetupFields.number("pricePerHour", pricePerHour, 0, 0, 1e15);
     bandwidth = SetupFields.or(bandwidth, Bandwidth.parse("1Gbit"));

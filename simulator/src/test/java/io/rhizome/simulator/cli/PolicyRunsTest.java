@@ -91,9 +91,10 @@ class PolicyRunsTest {
 
     assertThat(status).isZero();
     assertThat(out.toString().lines().toList())
-        .hasSize(4)
+        .hasSize(5)
         .satisfies(
             lines -> {
+              assertThat(lines.get(4)).matches("release .*tiny.yaml=[0-9a-f]{64}");
               assertThat(lines.get(0))
                   .startsWith("tiny: 2 seeds, the same ")
                   .contains(" requests for each variant (the sum of all seeds);");

@@ -72,7 +72,8 @@ class ColdStartTest {
             64,
             10 * MILLI,
             Setup.Reports.CURRENT,
-            LOADING);
+            LOADING,
+            0);
     return new RoutingMesh(1, setup, new AccurateKnowledge(setup), RoutingPolicy.of(policy), seen);
   }
 
@@ -220,7 +221,8 @@ class ColdStartTest {
             64,
             10 * MILLI,
             Setup.Reports.CURRENT,
-            SECOND);
+            SECOND,
+            0);
     Trial trial =
         new Trial(setup, Collections.nCopies(5, 1.0), 50, false, 5 * SECOND, 0, 5 * SECOND);
 

@@ -66,7 +66,12 @@ final class MeshRunner implements Variant.Runner {
             : AgentRun.execute(
                 agent,
                 seed,
-                run -> MeshRun.run(world, seed, run.replaceRouter(choices.get()), progress));
+                run ->
+                    MeshRun.run(
+                        world,
+                        seed,
+                        run.replaceRouter(choices.get(), world::deadlineNanos),
+                        progress));
     return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
   }
 

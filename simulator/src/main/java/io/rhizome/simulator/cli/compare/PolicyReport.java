@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.simulator.routing.Interval;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Prints a comparison, as a table or as one JSON object per run and then per variant. */
@@ -80,6 +82,13 @@ public final class PolicyReport {
             .collect(Collectors.joining(" or ")));
   }
 
+  /** Returns the line that names the release and the inputs of all variants. */
+  public static String origin(List<Variant> variants) {
+    Map<String, String> inputs = new LinkedHashMap<>();
+    variants.forEach(variant -> inputs.putAll(variant.inputs()));
+    return "release " + Provenance.release() + "; SHA-256 of " + Provenance.format(inputs);
+  }
+
   /** Returns the names of the scenarios. */
   static String scenarios(List<PolicySummary> summaries) {
     return summaries.stream()
@@ -93,6 +102,8 @@ public final class PolicyReport {
     line.put("scenario", variant.scenario());
     line.put("policy", variant.router());
     line.put("warm_up_s", variant.runner().warmUp().seconds());
+    line.put("release", Provenance.release());
+    variant.inputs().forEach(line.putObject("inputs")::put);
     if (!variant.placement().isEmpty()) {
       line.put("placement", variant.placement());
     }

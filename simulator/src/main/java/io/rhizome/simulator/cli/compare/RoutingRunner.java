@@ -53,7 +53,9 @@ final class RoutingRunner implements Variant.Runner {
       simulation =
           (seed, observer) ->
               AgentRun.execute(
-                  agent, seed, run -> trial.run(seed, seed, run.routerSource(), observer));
+                  agent,
+                  seed,
+                  run -> trial.run(seed, seed, run.routerSource(trial.deadlineNanos()), observer));
     }
   }
 

@@ -56,11 +56,13 @@ public final class RunFiles implements Closeable {
     MEASURES_BEFORE_HASH.forEach(measure -> cells.add(run.get(measure)));
     cells.addAll(List.of(run.hash(), run.replay()));
     MEASURES_AT_END.forEach(measure -> cells.add(run.get(measure)));
+    cells.addAll(List.of(Provenance.release(), Provenance.format(run.variant().inputs())));
     String columns =
         "seed,requests,failed,"
             + keys(MEASURES_BEFORE_HASH)
             + ",hash,replay,"
-            + keys(MEASURES_AT_END);
+            + keys(MEASURES_AT_END)
+            + ",release,inputs";
     write("runs", columns, run.variant(), cells);
     MeshResult details = result.details();
     if (details != null) {

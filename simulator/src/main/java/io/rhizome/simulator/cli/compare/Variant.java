@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param placement empty if the policy documents select it
  * @param point the value of each swept field, in the order of the sweeps
  * @param arguments the arguments of {@code rhizome sim run} that select only this variant
+ * @param inputs the SHA-256 of each file that it reads, by its name
  */
 public record Variant(
     String arm,
@@ -27,6 +28,7 @@ public record Variant(
     String placement,
     Map<String, String> point,
     List<String> arguments,
+    Map<String, String> inputs,
     Runner runner) {
   private static final Pattern PLAIN_WORD = Pattern.compile("[\\w./:=,%+@-]+");
 
@@ -54,6 +56,8 @@ public record Variant(
               }
             });
     figures.put("hash", run.hash());
+    figures.put("release", Provenance.release());
+    figures.put("inputs", inputs);
     return figures;
   }
 

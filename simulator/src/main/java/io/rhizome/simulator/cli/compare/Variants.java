@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.scheduler.routers.Routers;
 import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.cli.input.InputFiles;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.data.RunTimes;
+import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.NamedChoices;
 import io.rhizome.simulator.scenario.AnyScenario;
 import io.rhizome.simulator.scenario.MeshScenario;
@@ -35,6 +37,7 @@ public final class Variants {
   private final Comparison asked;
   private final MeshFiles files;
   private final NamedChoices choices = new NamedChoices();
+  private final Provenance provenance = new Provenance();
   private final Consumer<String> warn;
   private final @Nullable Path csv;
 
@@ -146,9 +149,12 @@ public final class Variants {
       String shownRouter = router;
       if (scenario instanceof MeshScenario mesh) {
         requireSpared(MeshFiles.tables(file, mesh));
+        MeshWorld world =
+            files.world(file, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields));
+        requireSupplied(router, world.hasEngine(), false);
         runner =
             new MeshRunner(
-                files.world(file, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields)),
+                world,
                 () -> choices.find(agent == null ? fullRouter : "", fullPlacement, warn),
                 agent);
       } else if (scenario instanceof RoutingScenario routing
@@ -156,6 +162,7 @@ public final class Variants {
           && fields.keySet().stream().noneMatch(FieldEdits::isOfDocument)) {
         shownRouter = router.isEmpty() ? RoutingRunner.DEFAULT_ROUTER : router;
         requireSpared(List.of(MeshFiles.path(file, routing.distribution().file())));
+        requireSupplied(router, false, routing.keys() != null);
         RunTimes runTimes = files.runTimes(file, routing.distribution(), routing.service());
         runner =
             new RoutingRunner(
@@ -165,10 +172,55 @@ public final class Variants {
       }
       String arm = String.join(" ", shownRouter, placement).strip();
       arm = asked.scenarios().size() > 1 || arm.isEmpty() ? (name + " " + arm).strip() : arm;
-      return new Variant(arm, name, shownRouter, placement, point, arguments, runner);
+      return new Variant(
+          arm,
+          name,
+          shownRouter,
+          placement,
+          point,
+          arguments,
+          digestInputs(file, scenario, arguments),
+          runner);
     } catch (InputException e) {
       throw fields.isEmpty() ? e : new InputException("with " + fields + ": " + e.getMessage(), e);
     }
+  }
+
+  /** Refuses a router that would lack its input, and so decide as another does. */
+  private static void requireSupplied(String router, boolean engines, boolean keys) {
+    String name = router.split(":", 2)[0];
+    if (name.equals(Routers.ENGINE_DEFAULT) && !engines) {
+      throw new IllegalArgumentException(
+          "--router: first_finish needs the forecasts of engines; use a scenario of kind mesh with a model that has an engine, or the router first_token");
+    }
+    if (name.equals("ring_hash") && !keys) {
+      throw new IllegalArgumentException(
+          "--router: ring_hash needs affinity keys; use a scenario of kind routing with keys, such as hot-keys");
+    }
+  }
+
+  private Map<String, String> digestInputs(
+      String file, AnyScenario scenario, List<String> arguments) throws IOException {
+    List<Path> paths = new ArrayList<>(List.of(Path.of(file)));
+    paths.addAll(asked.plugins());
+    arguments.stream()
+        .map(word -> word.split(":", 2)[0])
+        .filter(word -> word.endsWith(".py"))
+        .forEach(program -> paths.add(Path.of(program)));
+    if (scenario instanceof MeshScenario mesh) {
+      paths.addAll(MeshFiles.tables(file, mesh));
+      mesh.policy().stream()
+          .filter(entry -> !entry.contains("\n"))
+          .forEach(entry -> paths.add(MeshFiles.path(file, entry)));
+    } else if (scenario instanceof RoutingScenario routing) {
+      paths.add(MeshFiles.path(file, routing.distribution().file()));
+    }
+    Map<String, String> inputs = new LinkedHashMap<>();
+    inputs.put(file, Provenance.digestText(Objects.requireNonNull(asked.scenarios().get(file))));
+    for (Path path : paths) {
+      provenance.addFile(inputs, path);
+    }
+    return inputs;
   }
 
   private void requireSpared(List<Path> inputs) throws IOException {

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** A Python file with a class {@code Router}, in a process that lasts for one run. */
 final class ChildAgent implements Agent {
@@ -30,6 +31,7 @@ final class ChildAgent implements Agent {
   private final PluginProcess process;
   private final String file;
   private final Duration timeout;
+  private List<String> methods = List.of();
 
   private ChildAgent(PluginProcess process, String file, Duration timeout) {
     this.process = process;
@@ -54,7 +56,8 @@ final class ChildAgent implements Agent {
             .put("seed", seed)
             .putPOJO("parameters", router.parameters());
     try {
-      JsonNode unused = agent.ask(module + "\n" + Messages.format(start), "done", "its start");
+      JsonNode done = agent.ask(module + "\n" + Messages.format(start), "done", "its start");
+      agent.methods = Messages.texts(done.path("methods"));
       return agent;
     } catch (RuntimeException e) {
       agent.close();
@@ -63,14 +66,28 @@ final class ChildAgent implements Agent {
   }
 
   @Override
-  public String choose(Question request, List<Candidate> nodes, List<Feedback> outcomes) {
-    String message = Messages.format(Messages.decide(request, nodes, outcomes));
-    return ask(message, "choice", "decision " + request.decision()).path("node").asText();
+  public boolean hasMethod(String name) {
+    return methods.contains(name);
   }
 
   @Override
-  public void finish(List<Feedback> outcomes) {
-    JsonNode unused = ask(Messages.format(Messages.end(outcomes)), "done", "the end of the run");
+  public Ask inquire(Question request, List<Candidate> nodes, News news) {
+    String message = Messages.format(Messages.question("inquire", request, nodes, news));
+    return Messages.ask(ask(message, "ask", "the inquiry before decision " + request.decision()));
+  }
+
+  @Override
+  public Choice choose(
+      Question request, List<Candidate> nodes, @Nullable List<String> answered, News news) {
+    ObjectNode message =
+        Messages.question("decide", request, nodes, news).putPOJO("answered", answered);
+    return Messages.choice(
+        ask(Messages.format(message), "choice", "decision " + request.decision()));
+  }
+
+  @Override
+  public void finish(News news) {
+    JsonNode unused = ask(Messages.format(Messages.of("end", news)), "done", "the end of the run");
     try {
       process.finish();
     } catch (IOException e) {

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.simulator.agent.Agent;
 import java.util.List;
+import java.util.stream.StreamSupport;
 
 /**
  * The messages between the simulator and Python. Each is a line with a JSON object that has a
@@ -18,15 +19,17 @@ import java.util.List;
  *
  * <pre>
  * the simulator sends                     Python answers
- * decide {request, nodes, outcomes}       choice {node}
+ * decide {request, nodes, answered,       choice {node, backup, probe}
+ *         outcomes, reports, refusals}
+ * inquire {the same}                      ask {nodes, wait_ms}
  *
  * if Python is the child:                 (or error {message}, to any message)
- * start {file, parameters, seed}          done
+ * start {file, parameters, seed}          done {methods}
  * end {outcomes}                          done
  *
  * if Python is the parent:                (or reset, to any message)
- * ready {protocol}                        reset {seed}
- * end {outcomes, results}                 reset {seed}
+ * ready {protocol}                        reset {seed, methods}
+ * end {outcomes, results}                 reset {seed, methods}
  * error {message}                         nothing
  * </pre>
  */
@@ -47,16 +50,40 @@ final class Messages {
     return JSON.createObjectNode().put("type", type);
   }
 
-  static ObjectNode decide(
-      Agent.Question request, List<Agent.Candidate> nodes, List<Agent.Feedback> outcomes) {
-    return of("decide")
-        .putPOJO("request", request)
-        .putPOJO("nodes", nodes)
-        .putPOJO("outcomes", outcomes);
+  static ObjectNode question(
+      String type, Agent.Question request, List<Agent.Candidate> nodes, Agent.News news) {
+    return of(type, news).putPOJO("request", request).putPOJO("nodes", nodes);
   }
 
-  static ObjectNode end(List<Agent.Feedback> outcomes) {
-    return of("end").putPOJO("outcomes", outcomes);
+  static Agent.Choice choice(JsonNode answer) {
+    return new Agent.Choice(
+        answer.path("node").asText(), answer.path("backup").asText(), texts(answer.path("probe")));
+  }
+
+  static Agent.Ask ask(JsonNode answer) {
+    return new Agent.Ask(texts(answer.path("nodes")), answer.path("wait_ms").asDouble());
+  }
+
+  static List<String> texts(JsonNode array) {
+    return StreamSupport.stream(array.spliterator(), false).map(JsonNode::asText).toList();
+  }
+
+  /**
+   * Returns a message for a copy of the module from release 0.5, which refuses the later fields.
+   */
+  static JsonNode withoutNewFields(ObjectNode message) {
+    JsonNode tree = parse(format(message));
+    for (String field : List.of("deadline_ms", "token_ms", "answer_tokens")) {
+      tree.findParents(field).forEach(parent -> ((ObjectNode) parent).remove(field));
+    }
+    return tree;
+  }
+
+  static ObjectNode of(String type, Agent.News news) {
+    return of(type)
+        .putPOJO("outcomes", news.outcomes())
+        .putPOJO("reports", news.reports())
+        .putPOJO("refusals", news.refusals());
   }
 
   static boolean hasType(JsonNode message, String type) {

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Python program that started this simulator. It asks for one run after another, and may take
@@ -23,7 +24,10 @@ import java.util.Objects;
 public final class ParentAgent implements Agent {
   private final BufferedReader in;
   private final PrintWriter out;
-  private List<Feedback> lastOutcomes = List.of();
+  private News lastNews = new News(List.of(), List.of(), List.of());
+
+  /** The optional methods of this run's routers; null for a module of release 0.5. */
+  private @Nullable List<String> methods;
 
   /** The latest message from Python. It has no type once the input has ended. */
   private JsonNode received = Messages.parse("");
@@ -43,9 +47,10 @@ public final class ParentAgent implements Agent {
   public void serve(Variant variant) throws IOException {
     exchange(Messages.of("ready").put("protocol", Messages.PROTOCOL));
     while (Messages.hasType(received, "reset")) {
+      methods = received.has("methods") ? Messages.texts(received.path("methods")) : null;
       try {
         Map<String, Object> results = variant.measure(received.path("seed").asLong());
-        exchange(Messages.end(lastOutcomes).putPOJO("results", results));
+        exchange(Messages.of("end", lastNews).putPOJO("results", results));
       } catch (AbandonedException e) {
         // The message that came in place of a choice says what follows.
       }
@@ -58,17 +63,35 @@ public final class ParentAgent implements Agent {
   }
 
   @Override
-  public String choose(Question request, List<Candidate> nodes, List<Feedback> outcomes) {
-    exchange(Messages.decide(request, nodes, outcomes));
-    if (!Messages.hasType(received, "choice")) {
-      throw new AbandonedException();
-    }
-    return received.path("node").asText();
+  public boolean hasMethod(String name) {
+    return methods != null && methods.contains(name);
   }
 
   @Override
-  public void finish(List<Feedback> outcomes) {
-    lastOutcomes = outcomes;
+  public Ask inquire(Question request, List<Candidate> nodes, News news) {
+    return Messages.ask(expect("ask", Messages.question("inquire", request, nodes, news)));
+  }
+
+  @Override
+  public Choice choose(
+      Question request, List<Candidate> nodes, @Nullable List<String> answered, News news) {
+    return Messages.choice(
+        expect(
+            "choice",
+            Messages.question("decide", request, nodes, news).putPOJO("answered", answered)));
+  }
+
+  private JsonNode expect(String type, ObjectNode question) {
+    exchange(question);
+    if (!Messages.hasType(received, type)) {
+      throw new AbandonedException();
+    }
+    return received;
+  }
+
+  @Override
+  public void finish(News news) {
+    lastNews = news;
   }
 
   private void exchange(ObjectNode message) {
@@ -81,7 +104,7 @@ public final class ParentAgent implements Agent {
   }
 
   private void send(ObjectNode message) {
-    out.println(Messages.format(message));
+    out.println(Messages.format(methods == null ? Messages.withoutNewFields(message) : message));
     out.flush();
   }
 }

@@ -73,8 +73,8 @@ final class DaemonRules implements NodePolicy {
   }
 
   @Override
-  public ClusterView view(Peers peers, Supplier<Load> ownLoad) {
-    return views.current(host.nowNanos(), peers, now -> ownLoad.get());
+  public ClusterView view(Peers peers, Supplier<Load> ownLoad, Request request) {
+    return views.current(host.nowNanos(), peers, now -> ownLoad.get(), request);
   }
 
   @Override

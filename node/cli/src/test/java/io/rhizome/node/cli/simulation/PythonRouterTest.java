@@ -141,6 +141,8 @@ class PythonRouterTest {
         "while True: print('x' * 99, end='') | printed 'xxx | file=sys.stderr",
         "return None | route returned None | return one of",
         "return 'far-1' | chose 'far-1', which may not run | tier",
+        "return sys.modules['rhizome_sim'].Choice('a-1', 'far-1') | chose 'far-1' | tier",
+        "return sys.modules['rhizome_sim'].Choice('a-1', 'a-1') | its own backup | another node",
         "return 'nowhere' | chose 'nowhere' | a-1"
       })
   void aFaultEndsTheRunWithItsCause(String route, String fault, String detail) throws IOException {
@@ -148,6 +150,47 @@ class PythonRouterTest {
 
     assertThat(output.status()).isOne();
     assertThat(output.err()).contains(fault, detail, "replay it with").doesNotContain("io.rhizome");
+  }
+
+  @Test
+  void aRouterInquiresProbesHasABackupAndLearnsOfFirstTokens() throws IOException {
+    String router =
+        write(
+            "all.py",
+            """
+        import pathlib
+        from rhizome_sim import Choice, Inquiry
+
+        def note(event):
+            with open(pathlib.Path(__file__).with_name("events"), "a") as events:
+                print(event, file=events)
+
+        class Router:
+            def inquire(self, request, nodes):
+                return Inquiry(["a-3"]) if request.decision == 0 else None
+
+            def route(self, request, nodes):
+                for node in nodes:
+                    if node.answered:
+                        note(f"answer of {node.name}")
+                return Choice("a-2") if request.retry else Choice("a-1", backup="a-2", probe=["a-4"])
+
+            def on_load(self, report):
+                note(f"{report.model} load of {report.node}")
+
+            def on_outcome(self, outcome):
+                if not outcome.request.retry:
+                    streamed = outcome.first_token_ms and outcome.first_token_ms < outcome.latency_ms / 2
+                    note(f"{outcome.request.model} at {outcome.node.name}, {streamed}")
+        """);
+    String scenario =
+        "{kind: mesh, warmUp: 10s, duration: 30s, sites: [{name: a, nodes: 4}], models: [m, {name: chat, engine: {}}],"
+            + " workload: {rate: 15, zipf: 4, warmUp: 0s, via: a-1}}";
+
+    assertThat(hashes(run(scenario, router))).hasSize(1);
+    assertThat(Files.readAllLines(directory.resolve("events")))
+        .containsOnlyOnce("answer of a-3")
+        .contains("m load of a-4", "m at a-1, None", "m at a-2, None", "chat at a-1, True");
   }
 
   @Test

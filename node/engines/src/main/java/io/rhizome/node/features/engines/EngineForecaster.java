@@ -161,16 +161,8 @@ final class EngineForecaster {
         interrupts |= other != null && other.running > 0;
       }
     }
-    EngineSpeeds.Speed speed = expected(model.ownName());
-    return new Forecast(
-        loaded,
-        Math.max(speed.loadNanos(), failedLoadNanos(model.ownName(), now)),
-        speed.promptByteNanos(),
-        speed.tokenNanos(),
-        speed.answerTokens(),
-        reloadNanos,
-        interrupts,
-        false);
+    return expected(model.ownName())
+        .forecast(loaded, failedLoadNanos(model.ownName(), now), reloadNanos, interrupts);
   }
 
   /** The penalty for a failed load. It shrinks with time, so that the engine is tried again. */

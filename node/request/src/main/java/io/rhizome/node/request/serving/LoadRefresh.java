@@ -4,7 +4,6 @@ package io.rhizome.node.request.serving;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptLookup;
@@ -23,11 +22,12 @@ final class LoadRefresh {
       Timers timers,
       long nowNanos,
       Runnable route) {
-    ClusterView view = domain.view(nowNanos, request);
-    if (view.holders(request.model()).all(0).size() > 1) {
-      domain.prompts().onForecast(nowNanos, view.self(), domain.ownForecast().get().orElse(null));
-    }
-    PromptLookup.Probes probes = lookup.begin(request, view, domain.cache());
+    PromptLookup.Probes probes =
+        lookup.begin(
+            request,
+            domain.view(nowNanos, request),
+            domain.cache(),
+            () -> domain.ownForecast().get().orElse(null));
     domain.probes().probe(probes.background(), request.model(), "");
     if (probes.awaited().isEmpty()) {
       route.run();
