@@ -46,8 +46,8 @@ import java.util.TreeMap;
  * the rows into the result file, where the other rows stay.
  *
  * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay. {@code research}
- * takes it too, with {@code --matrix FILE} and {@code --cities FILE}. {@code --seeds N} makes
- * {@code storm} play that many seeds in virtual time.
+ * takes it too, with {@code --azure FILE}, {@code --matrix FILE} and {@code --cities FILE}. {@code
+ * --seeds N} makes {@code storm} play that many seeds in virtual time.
  *
  * <p>{@code all} runs each benchmark but those of the night that has no whole result of the present
  * commit, and passes its options on. After full runs it does what {@code tables} does.
@@ -57,7 +57,8 @@ import java.util.TreeMap;
  */
 public final class Bench {
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
-  private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
+  private static final List<String> FILE_OPTIONS =
+      List.of("--trace", "--azure", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
 
   /** The benchmarks that `.ci/nightly` runs, and that `all` leaves out because they take long. */
@@ -84,7 +85,11 @@ public final class Bench {
         new WanBench(scale),
         new TiersBench(scale),
         new ResearchBench(
-            scale, files.get("--trace"), files.get("--matrix"), files.get("--cities")),
+            scale,
+            files.get("--trace"),
+            files.get("--azure"),
+            files.get("--matrix"),
+            files.get("--cities")),
         new SwarmBench(scale),
         new SourcesBench(scale),
         new TelemetryBench(scale),
@@ -181,7 +186,7 @@ public final class Bench {
   private static int usageError(String why) {
     System.err.println(why);
     System.err.println(
-        "usage: deploy/bench NAME [--quick] [--check] [--row ROW[,ROW...] [--publish]] [--seed N] [--seeds N] [--trace|--matrix|--cities FILE]...");
+        "usage: deploy/bench NAME [--quick] [--check] [--row ROW[,ROW...] [--publish]] [--seed N] [--seeds N] [--trace|--azure|--matrix|--cities FILE]...");
     System.err.println(
         "   or: deploy/bench all [OPTION...], which runs each benchmark that has no result of this commit");
     System.err.println("   or: deploy/bench tables, which puts all results into the documentation");

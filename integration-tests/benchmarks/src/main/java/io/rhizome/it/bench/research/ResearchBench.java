@@ -8,6 +8,7 @@ import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.routing.LiveRow;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.simulator.cli.input.PlaceFile;
 import io.rhizome.simulator.cli.input.PlaceFile.Place;
@@ -71,9 +72,14 @@ public final class ResearchBench extends RowBenchmark {
 
   /** Creates the benchmark. A row whose file is null is skipped. */
   public ResearchBench(
-      Scale scale, @Nullable Path trace, @Nullable Path matrix, @Nullable Path cities) {
+      Scale scale,
+      @Nullable Path trace,
+      @Nullable Path azure,
+      @Nullable Path matrix,
+      @Nullable Path cities) {
     super(scale);
     files.put("trace", trace);
+    files.put("azure", azure);
     files.put("matrix", matrix);
     files.put("cities", cities);
   }
@@ -96,6 +102,12 @@ public final class ResearchBench extends RowBenchmark {
         choices_err is the error of two_choices on the scenario supermarket against 2.614 run times.
         c3_err is the worse error of the mean and the 99th percentile of c3, each over that of
           least_request, against the same ratios in the simulator of C3's authors.
+        rules: the second halves of --trace and --azure, on eight equal and eight unequal engines. One
+          seed finds the best simple rule. best_rule_ratio is the mean time to a whole answer with
+          first_finish over that with this rule, on ten paired seeds, in the worst scenario.
+        rules_live: 40 s of that half of --azure on three real nodes with unequal mock engines, and as
+          a scenario. The ratios are those of first_finish to the better of round_robin and least_request.
+        live_short: the row live of the benchmark routing, with runs of 20 ms on six nodes of one worker.
         engine: llama.cpp with SmolLM2 135M on one thread is recorded and fitted at 1 and 4 streams.
         engine_err is the worse error of the median time for an answer at 2 and 8 streams.
         cost: two minutes and 12,000 requests with a node at each place of --matrix, with this
@@ -121,6 +133,9 @@ public final class ResearchBench extends RowBenchmark {
         "prequal",
         "c3",
         "keys",
+        "rules",
+        "rules_live",
+        "live_short",
         "engine",
         "plan",
         "cities",
@@ -138,6 +153,8 @@ public final class ResearchBench extends RowBenchmark {
           switch (row) {
             case "bed" -> WanBed.missing();
             case "engine" -> EngineRow.missing();
+            case "rules" -> missingFile("trace").or(() -> missingFile("azure"));
+            case "rules_live" -> missingFile("azure");
             case "cost" -> missingFile("matrix");
             default -> missingFile(row);
           };
@@ -185,6 +202,13 @@ public final class ResearchBench extends RowBenchmark {
               .readings("imbalance");
       case "engine" -> EngineRow.measure(checkout, scale);
       case "cost" -> CostRow.measure(checkout, file("matrix"));
+      case "rules" -> RulesRow.simulate(checkout, scale, file("trace"), file("azure"));
+      case "rules_live" -> RulesRow.confirm(checkout, scale, file("azure"));
+      case "live_short" -> {
+        Readings readings = new Readings();
+        LiveRow.runShort(checkout, scale).forEach(readings::with);
+        yield readings;
+      }
       case "plan" -> planGap();
       case "cities" -> cities(checkout, file(row));
       default -> {
@@ -280,12 +304,18 @@ public final class ResearchBench extends RowBenchmark {
         findings.atMost("choices_err", 0.05, "choices.err"),
         findings.reported("engine_err", "engine.err"),
         findings.reported("cpu_490_ratio", "cost.cpu_ratio"),
-        findings.reported("memory_490_ratio", "cost.memory_ratio"));
+        findings.reported("memory_490_ratio", "cost.memory_ratio"),
+        findings.atMost("best_rule_ratio", 1.03, "rules.best_rule_ratio"),
+        findings.reported("live_short_err", "live_short.live_err"));
   }
 
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     return List.of(
+        findings.atMost("rules_failed_percent", 0, "rules.failed_percent"),
+        findings.reported("live_rule_ratio", "rules_live.real_ratio"),
+        findings.reported("sim_rule_ratio", "rules_live.sim_ratio"),
+        findings.reported("live_short_cpu_share", "live_short.live_cpu_share"),
         findings.reported("c3_err", "c3.err"),
         findings.atMost("keys_imbalance", 1.25, "keys.ring_hash loadBoard=true: imbalance"),
         findings

@@ -22,9 +22,14 @@ record Study(List<JsonNode> variants) {
   /** Runs the command whose arguments, separated by spaces, the page on benchmarks prints. */
   static Study run(Checkout checkout, Scale scale, String arguments)
       throws IOException, InterruptedException {
+    return run(checkout, scale.seed(), scale.of(10, 2), arguments);
+  }
+
+  /** The same with any number of seeds. */
+  static Study run(Checkout checkout, long firstSeed, int seeds, String arguments)
+      throws IOException, InterruptedException {
     String line =
-        "sim run %s --seeds %d..%d"
-            .formatted(arguments, scale.seed(), scale.seed() + scale.of(9, 1));
+        "sim run %s --seeds %d..%d".formatted(arguments, firstSeed, firstSeed + seeds - 1);
     System.out.println("  rhizome " + line);
     List<String> words = new ArrayList<>(List.of(checkout.launcher().toString()));
     words.addAll(List.of((line + " --threads 2 --json").split(" ", -1)));

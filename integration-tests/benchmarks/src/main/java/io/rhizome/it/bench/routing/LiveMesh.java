@@ -66,6 +66,11 @@ final class LiveMesh implements AutoCloseable {
     return mesh.nodes().stream().map(NodeProcess::apiPort).toList();
   }
 
+  /** Returns the latency of a request that runs in no time at its idle entry node. */
+  long localNanos() {
+    return fastNanos(HOLDER);
+  }
+
   /** Returns the latency that one hop adds in an idle mesh. */
   long hopNanos() {
     return Math.max(0, fastNanos(OTHER) - fastNanos(HOLDER));

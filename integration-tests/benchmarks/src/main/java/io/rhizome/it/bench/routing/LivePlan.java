@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The parameters shared by the real and simulated runs. Runs are long and workers few, so that the
- * nodes are nearly full at a request rate that two cores carry.
+ * The parameters shared by the real and simulated runs. Workers are few, so that the nodes are
+ * nearly full at a request rate that two cores carry.
  *
  * @param nodes the number of nodes, each a holder and an entry node
  * @param workers the number of workers per node
@@ -48,6 +48,11 @@ record LivePlan(
     return new LivePlan(24, 2, 800, 25, 5, scale.of(35, 25), 10);
   }
 
+  /** Returns the plan with runs of 20 ms. */
+  static LivePlan ofShortRuns(Scale scale) {
+    return new LivePlan(6, 1, 20, 40, 5, scale.of(40, 15), 10);
+  }
+
   /** Returns the request rate at a load level. */
   double perSecond(int percent) {
     return percent / 100.0 * nodes * workers * MILLIS_PER_SECOND / serviceMillis;
@@ -56,28 +61,30 @@ record LivePlan(
   /**
    * Returns the trial for a load level.
    *
-   * @param hopNanos the round-trip time between two nodes
+   * @param hopNanos the latency that a hop adds: a round trip, and the processing at both ends
    */
-  Trial trial(int percent, long hopNanos) {
-    return trial(percent, hopNanos, warmUpSeconds, countedSeconds);
+  Trial trial(int percent, long hopNanos, long processingNanos) {
+    return trial(percent, hopNanos, processingNanos, warmUpSeconds, countedSeconds);
   }
 
   /** Returns the initial warm-up trial. */
   Trial heat() {
-    return trial(HEAT_PERCENT, 0, heatSeconds, 0);
+    return trial(HEAT_PERCENT, 0, 0, heatSeconds, 0);
   }
 
-  private Trial trial(int percent, long hopNanos, int warmUp, int counted) {
+  private Trial trial(int percent, long hopNanos, long processingNanos, int warmUp, int counted) {
     Setup setup =
         new Setup(
             Collections.nCopies(nodes, new Setup.Spec(workers, 1, Antagonist.NONE)),
-            (from, to) -> from == to ? 0 : hopNanos,
+            (from, to) -> from == to ? 0 : Math.max(0, hopNanos - 2 * processingNanos),
             0,
             0,
             true,
             QUEUE_CAPACITY,
             serviceMillis * NANOS_PER_MILLI,
-            Setup.Reports.CURRENT);
+            Setup.Reports.CURRENT,
+            0,
+            processingNanos);
     return new Trial(
         setup,
         Collections.nCopies(nodes, 1.0),
@@ -95,8 +102,8 @@ record LivePlan(
         as entries. Each request carries an exponential execution time with mean %d ms. Poisson
         arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
         %d s of warm-up. Latency counts from the scheduled send time.
-        The simulation gets the same requests. Its round-trip time is the added latency of one
-        hop, measured beforehand with sequential requests of zero execution time. Simulated values
+        The simulation gets the same requests. A node's processing and the latency of one hop
+        are measured beforehand with sequential requests of zero execution time. Simulated values
         are the mean of %d seeds; +- gives the 95%% confidence interval.
         live_err: the largest relative error of live against simulated p50 and p99, at either
         load. live_random_err: the same against a simulation of the router random, which shows how

@@ -3,6 +3,7 @@ package io.rhizome.it.bench.routing;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.ReportTable;
+import io.rhizome.it.bench.Scale;
 import io.rhizome.simulator.routing.Interval;
 import io.rhizome.simulator.routing.RequestObserver;
 import io.rhizome.simulator.routing.RequestStatistics;
@@ -15,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Validates the routing simulation by sending the same requests to real and simulated nodes. */
-final class LiveRow {
+public final class LiveRow {
   private static final String NAME = "live";
   private static final String ROUTER = "hot_cold";
 
@@ -62,6 +63,12 @@ final class LiveRow {
     }
   }
 
+  /** Runs the row with runs of 20 ms, beside which the nodes' own processing matters. */
+  public static Map<String, Double> runShort(Checkout checkout, Scale scale)
+      throws InterruptedException {
+    return run(checkout, LivePlan.ofShortRuns(scale), scale.seed());
+  }
+
   private void printProgress(String what) {
     System.out.printf("%s %s after %.0f s%n", NAME, what, (System.nanoTime() - beganNanos) / 1e9);
   }
@@ -72,11 +79,13 @@ final class LiveRow {
       printProgress("had its mesh");
       RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
       long hopNanos = mesh.hopNanos();
+      long processingNanos = mesh.localNanos();
+      readings.put("live_processing_ms", processingNanos / NANOS_PER_MILLI);
       readings.put("live_nodes", (double) plan.nodes());
       readings.put("live_hop_ms", hopNanos / NANOS_PER_MILLI);
       printProgress("was warm");
       for (int percent : LivePlan.PERCENTS) {
-        compare(mesh, load, plan.trial(percent, hopNanos), percent);
+        compare(mesh, load, plan.trial(percent, hopNanos, processingNanos), percent);
       }
       readings.put("live_err", worst);
       readings.put("live_random_err", worstOfWrongRouter);

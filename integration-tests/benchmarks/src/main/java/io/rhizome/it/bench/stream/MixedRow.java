@@ -9,13 +9,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.ToLongFunction;
 
 /**
  * Three engines of one model, one of them half as fast: the time to first token through the mesh,
  * and by a router that knows everything.
  */
 final class MixedRow implements StreamRow {
-  private static final String MODEL = "mixed";
+  static final String MODEL = "mixed";
   private static final int SLOTS = 8;
   private static final int PROMPT_TOKENS = 250;
   private static final int MEAN_TOKENS = 40;
@@ -141,7 +142,7 @@ final class MixedRow implements StreamRow {
   }
 
   /** Sends many tiny chats. At the row's own rate, new nodes would interpret code for minutes. */
-  private static void compile(EngineMesh mesh) throws InterruptedException {
+  static void compile(EngineMesh mesh) throws InterruptedException {
     List<ChatLoop> loops = new ArrayList<>();
     try {
       for (int i = 1; i <= EngineMesh.NODES; i++) {
@@ -171,16 +172,17 @@ final class MixedRow implements StreamRow {
       meshed.add(ours);
     }
     load.close();
-    return new Means(meanMillis(meshed), meanMillis(direct));
+    return new Means(
+        meanMillis(meshed, Chat::firstTokenNanos), meanMillis(direct, Chat::firstTokenNanos));
   }
 
-  private static double meanMillis(List<Chat> chats) {
+  static double meanMillis(List<Chat> chats, ToLongFunction<Chat> nanos) {
     double sum = 0;
     for (Chat chat : chats) {
       if (chat.ended().join().ending() != Chat.Ending.DONE) {
         throw new IllegalStateException("an answer ended " + chat.ending() + ": " + chat.error());
       }
-      sum += chat.firstTokenNanos() / 1e6;
+      sum += nanos.applyAsLong(chat) / 1e6;
     }
     return sum / chats.size();
   }
