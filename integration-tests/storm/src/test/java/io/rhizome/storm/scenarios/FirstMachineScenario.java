@@ -90,7 +90,13 @@ final class FirstMachineScenario implements Scenario {
     mesh.world().pass(Duration.ofSeconds(45));
     assertThat(mesh.operate(DESKTOP, "status").out()).contains("was revoked: retired");
     ScriptedMesh.assertFailed(mesh.tryToOperate(DESKTOP, "key", "create", "late"));
-    assertThat(laptop.run("status").orThrow().out()).contains("1 usable of 1", "none seen");
+    assertThat(laptop.run("status").orThrow().out()).contains("cannot be renewed", "replace-ca");
+    laptop.run("mesh", "replace-ca").orThrow();
+    laptop.run("mesh", "replace-ca", "--finish").orThrow();
+    mesh.eventually(
+        () ->
+            assertThat(laptop.run("status").orThrow().out())
+                .contains("1 usable of 1", "none seen"));
   }
 
   private static String newCode(ScriptedMesh mesh) throws IOException {

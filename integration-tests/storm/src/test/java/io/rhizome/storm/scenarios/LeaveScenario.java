@@ -87,7 +87,11 @@ final class LeaveScenario implements Scenario {
     assertThat(mesh.leader()).isEqualTo(heir);
     mesh.operate(heir, "key", "create", "afterwards");
     assertThat(mesh.operate(heir, "operator", "ls").out()).contains("recovery-code");
-    assertThat(mesh.operate(heir, "status").out()).contains("1 usable of 1", "none seen");
+    assertThat(mesh.operate(heir, "status").out()).contains("cannot be renewed", "certify --due");
+    mesh.operate(heir, "node", "certify", "--due");
+    mesh.eventually(
+        () ->
+            assertThat(mesh.operate(heir, "status").out()).contains("1 usable of 1", "none seen"));
   }
 
   /** All hosts are one real process, so the script stops the node when the command asks for it. */
