@@ -164,7 +164,9 @@ public final class Download {
     requestsWait = wait;
   }
 
-  /** Sets the usable holders, nearest first, and the other usable nodes of this site. */
+  /**
+   * Sets the usable holders, nearest first, their relays, and the other usable nodes of this site.
+   */
   public List<DownloadStep> onPeers(long nowNanos, Collection<SwarmPeer> members) {
     for (Neighbour gone : peers.list(nowNanos, members)) {
       if (gone.peer.holder() || gone.state == State.FETCHING) {
@@ -298,6 +300,7 @@ public final class Download {
     cancelStalled(nowNanos);
     long idleNanos = nowNanos - lastProgress();
     peers.engage(idleNanos >= config.stallNanos(), overdue.hasWaitedLong(nowNanos));
+    peers.replaceByRelays(nowNanos);
     if (idleNanos >= config.patienceNanos() || isHopeless()) {
       cancelAll();
       end(new DownloadStep.Failed(lastFailure));
@@ -320,10 +323,15 @@ public final class Download {
     return takeSteps();
   }
 
-  /** The last progress of this node or its site, whose chunks this node may be waiting for. */
+  /**
+   * The last progress of this node, its site or its relays, whose chunks this node may be waiting
+   * for.
+   */
   private long lastProgress() {
     for (Neighbour peer : peers.all()) {
-      boolean awaited = peer.inSite && peer.isReliable() && peer.fetching.intersects(missing);
+      boolean awaited =
+          (peer.onWay ? !peer.hasFailed() : peer.inSite && peer.isReliable())
+              && peer.fetching.intersects(missing);
       if (awaited && peer.progress > 0 && peer.advancedAt - progressAt > 0) {
         progressAt = peer.advancedAt;
       }

@@ -51,6 +51,12 @@ final class Neighbour {
   /** True if the membership lists it, and false if only other peers do. */
   boolean listed;
 
+  /** True if the way to a holder passes it. */
+  boolean onWay;
+
+  /** True while a relay on the way to it supplies the file in its place. */
+  boolean replaced;
+
   BitSet have = new BitSet();
   BitSet fetching = new BitSet();
   BitSet exported = new BitSet();
@@ -113,12 +119,17 @@ final class Neighbour {
 
   /** True if it serves the chunks in {@link #have}. */
   boolean serves() {
-    return state == State.FETCHING || state == State.COMPLETE || state == State.IDLE;
+    return !replaced && (state == State.FETCHING || state == State.COMPLETE || state == State.IDLE);
   }
 
   /** True if a chunk that it has need not be fetched from a worse place. */
   boolean isReliable() {
-    return serves() && failures < UNRELIABLE_FAILURES && !overdue;
+    return serves() && !hasFailed();
+  }
+
+  /** True if it has failed repeatedly, or is overdue. */
+  boolean hasFailed() {
+    return failures >= UNRELIABLE_FAILURES || overdue;
   }
 
   /** True if it takes one of the limited places among the peers that this node talks to. */

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It talks to the nodes of its site. Unless one of them has the whole file, it also talks to the
  * cheapest few holders elsewhere, to a few of the fetching nodes that peers introduce, and to those
- * that call it. Not thread-safe.
+ * that call it. If the way to a peer passes a relay that has or fetches the file, that relay takes
+ * the peer's place, so a file crosses each link of a line once. Not thread-safe.
  */
 final class Neighbourhood {
   private static final int MAX_IN_SITE = 32;
@@ -33,6 +34,14 @@ final class Neighbourhood {
   private static final long IN_SITE_HEARTBEAT_NANOS = 1_000 * MILLISECOND;
   private static final long HEARTBEAT_NANOS = 5_000 * MILLISECOND;
   private static final long BUSY_NANOS = 10_000 * MILLISECOND;
+
+  /**
+   * A relay may start its download a little later than this node. The wait for it grows with the
+   * file, up to a limit.
+   */
+  private static final long RELAY_WAIT_PER_CHUNK_NANOS = 200 * MILLISECOND;
+
+  private static final long MAX_RELAY_WAIT_NANOS = 3_000 * MILLISECOND;
 
   /** The longest back-off, as a multiple of the first. */
   private static final int MAX_REST_FACTOR = 64;
@@ -93,7 +102,35 @@ final class Neighbourhood {
         peer.listed = true;
       }
     }
+    SortedSet<NodeId> relays = new TreeSet<>();
+    members.stream()
+        .filter(SwarmPeer::holder)
+        .limit(HOLDERS)
+        .forEach(holder -> relays.addAll(holder.relays()));
+    all().forEach(peer -> peer.onWay = relays.contains(peer.id()));
     return all().stream().filter(peer -> peer.listed && !ids.contains(peer.id())).toList();
+  }
+
+  /** Marks the peers whose place a relay takes now. */
+  void replaceByRelays(long nowNanos) {
+    for (Neighbour peer : all()) {
+      peer.replaced = false;
+      for (NodeId id : peer.peer.relays()) {
+        Neighbour relay = peers.get(id);
+        peer.replaced |= relay != null && !relay.hasFailed() && willSupply(nowNanos, relay);
+      }
+    }
+  }
+
+  private boolean willSupply(long nowNanos, Neighbour relay) {
+    long waitedNanos = nowNanos - relay.advancedAt;
+    return switch (relay.state) {
+      case COMPLETE -> true;
+      case FETCHING -> waitedNanos < config.stallNanos();
+      case CONTACTED, IDLE ->
+          waitedNanos < Math.min(MAX_RELAY_WAIT_NANOS, chunks * RELAY_WAIT_PER_CHUNK_NANOS);
+      case KNOWN, BUSY, LOST -> false;
+    };
   }
 
   void remove(Neighbour peer) {
@@ -209,7 +246,7 @@ final class Neighbourhood {
     int fetchers = 0;
     List<Neighbour> candidates = new ArrayList<>();
     for (Neighbour peer : all()) {
-      if (peer.inSite && peer.state == State.KNOWN) {
+      if ((peer.inSite || peer.onWay) && peer.state == State.KNOWN) {
         peer.state = State.CONTACTED;
       }
       boolean source = peer.isEngaged() && (peer.peer.holder() || peer.state == State.COMPLETE);
@@ -244,9 +281,19 @@ final class Neighbourhood {
    * @param change counts the changes of this node's holdings
    */
   long tellIntervalNanos(Neighbour peer, long change) {
+    if (peer.replaced && peer.peer.holder()) {
+      // This node must not take the place at the holder that its relay needs.
+      return Long.MAX_VALUE;
+    }
     long heartbeat = peer.inSite ? IN_SITE_HEARTBEAT_NANOS : HEARTBEAT_NANOS;
     return switch (peer.state) {
-      case KNOWN, IDLE -> Long.MAX_VALUE;
+      case KNOWN -> Long.MAX_VALUE;
+      // A relay that starts its download does not know of this node, so it is asked again, ever
+      // more rarely.
+      case IDLE ->
+          peer.onWay
+              ? Math.max(RELAY_WAIT_PER_CHUNK_NANOS, (peer.toldAt - peer.advancedAt) / 4)
+              : Long.MAX_VALUE;
       case CONTACTED -> 0;
       case BUSY -> BUSY_NANOS;
       case LOST -> restNanos(peer.unansweredTells);

@@ -116,6 +116,9 @@ final class OverduePeers {
     if (peer.inSite || peer.openAsks > 0) {
       awaited.or(peer.have);
     }
+    if (peer.onWay && peer.state == Neighbour.State.FETCHING) {
+      awaited.or(missing);
+    }
     awaited.and(missing);
     double shortestBytes =
         awaited.stream()

@@ -3,6 +3,9 @@ package io.rhizome.node;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.HeapShares;
 import io.rhizome.node.base.config.NodeConfig;
@@ -52,6 +55,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -243,6 +247,15 @@ final class ServingWiring {
                     cluster.advertisement::setModels,
                     admission::requestsWait,
                     cluster.runtime)));
+    models.setWays(
+        (peer, model) -> {
+          MembershipView view = cluster.membership.get();
+          RelayRule rule = relayRules.apply(model);
+          Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::objectionTo).isEmpty();
+          Way way =
+              cluster.channels.paths().ways().choose(cluster.runtime.nanos(), view, peer, mayRelay);
+          return way == null ? List.of() : way.relays();
+        });
     models.reportSlowedVersions(
         value -> cluster.advertisement.setMeasured(SlowedVersions.LABEL, value));
     return new LocalModels(executor, admission, source, models);

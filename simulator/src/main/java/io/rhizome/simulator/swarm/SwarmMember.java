@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated node's copy of one file. Drives its {@link Download} and its {@link Audience}. */
@@ -88,6 +89,11 @@ public final class SwarmMember {
 
     /** Returns the price of a gigabyte between the sites of two members. */
     double price(SwarmMember one, SwarmMember other);
+
+    /** Returns the relays on the way from a member to a node. */
+    default List<NodeId> relays(SwarmMember from, NodeId to) {
+      return List.of();
+    }
 
     /** Delivers a message later, or never. One without payload has only bitmaps. */
     void send(SwarmMember from, SwarmMember to, int payloadBytes, Runnable arrive);
@@ -192,15 +198,24 @@ public final class SwarmMember {
 
   private void listPeers(Download of) {
     if (of.equals(download)) {
-      List<SwarmPeer> peers = swarm.peers(this).stream().map(this::describe).toList();
+      List<SwarmPeer> peers =
+          swarm.peers(this).stream()
+              .flatMap(this::withRelays)
+              .distinct()
+              .map(this::describe)
+              .toList();
       apply(of, now -> of.onPeers(now, peers));
       events.at(time.nowNanos() + SECOND, () -> listPeers(of));
     }
   }
 
+  private Stream<SwarmMember> withRelays(SwarmMember peer) {
+    return Stream.concat(swarm.relays(this, peer.id).stream().map(swarm::member), Stream.of(peer));
+  }
+
   private SwarmPeer describe(SwarmMember other) {
     double price = other.site.equals(site) ? 0 : swarm.price(this, other);
-    return new SwarmPeer(other.id, other.site, price, other.complete);
+    return new SwarmPeer(other.id, other.site, price, other.complete, swarm.relays(this, other.id));
   }
 
   private void apply(Download of, Function<Long, List<DownloadStep>> event) {

@@ -513,6 +513,14 @@ public final class Models implements ReadyModels, AutoCloseable {
     peers.setRules(rules);
   }
 
+  /**
+   * Lets downloads take a file from the relays on the way to its holders. {@code relays} gets a
+   * peer and a model.
+   */
+  public void setWays(BiFunction<NodeId, String, List<NodeId>> relays) {
+    peers.setWays(relays);
+  }
+
   /** Lets a leaf fetch from the holders at other leaves, and give files to them. */
   public void setFarMembers(FarMembers far) {
     peers.setFarMembers(far);

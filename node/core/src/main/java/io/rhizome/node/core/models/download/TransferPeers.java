@@ -13,6 +13,7 @@ import io.rhizome.store.swarm.SwarmPeer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -21,9 +22,15 @@ public final class TransferPeers {
   private final Supplier<MembershipView> membership;
   private volatile TransferRules rules = TransferRules.NONE;
   private volatile FarMembers far = FarMembers.none();
+  private volatile BiFunction<NodeId, String, List<NodeId>> relays = (peer, model) -> List.of();
 
   public TransferPeers(Supplier<MembershipView> membership) {
     this.membership = membership;
+  }
+
+  /** Sets the source of the relays between this node and a peer, for the files of a model. */
+  public void setWays(BiFunction<NodeId, String, List<NodeId>> relays) {
+    this.relays = relays;
   }
 
   public void setRules(TransferRules rules) {
@@ -96,14 +103,22 @@ public final class TransferPeers {
     return manifest;
   }
 
-  /** The holders of a file and the other nodes of this site, nearest first. */
+  /**
+   * The holders of a file and the other nodes of this site, nearest first, each after its relays.
+   */
   List<SwarmPeer> firstContacts(SignedManifest manifest, Manifest.File file) {
     String here = siteOf(self());
     return usable().stream()
         .filter(
             peer -> advertises(peer, manifest.id()) || (!here.isEmpty() && site(peer).equals(here)))
         .sorted(Comparator.comparingLong(TransferPeers::distance))
-        .flatMap(peer -> describe(here, peer, manifest, file).stream())
+        .flatMap(
+            peer ->
+                Stream.concat(
+                    relays.apply(peer.id(), manifest.manifest().name()).stream(),
+                    Stream.of(peer.id())))
+        .distinct()
+        .flatMap(node -> describe(node, manifest, file).stream())
         .toList();
   }
 
@@ -132,7 +147,13 @@ public final class TransferPeers {
       String here, Member peer, SignedManifest manifest, Manifest.File file) {
     boolean holder = advertises(peer, manifest.id());
     return holder || rules.objection(peer, manifest.manifest().name()).isEmpty()
-        ? Optional.of(new SwarmPeer(peer.id(), site(peer), price(here, peer, file.bytes()), holder))
+        ? Optional.of(
+            new SwarmPeer(
+                peer.id(),
+                site(peer),
+                price(here, peer, file.bytes()),
+                holder,
+                relays.apply(peer.id(), manifest.manifest().name())))
         : Optional.empty();
   }
 
