@@ -8,6 +8,7 @@ Only the latter needs more than Python 3.10. See docs/reference/python-routers.m
 import contextlib
 import functools
 import json
+import math
 import os
 import random
 import shutil
@@ -355,6 +356,67 @@ class RoutingEnv(_Env):
         self._simulator.close()
 
 
+@dataclass(frozen=True)
+class Packet:
+    """A message that needs its next hop. See docs/reference/graphs.md."""
+
+    id: int
+    source: str
+    destination: str
+    previous: str  # the site that passed it on; empty at its source
+    bytes: int
+    hops: int
+    age_ms: float
+
+
+@dataclass(frozen=True)
+class Neighbour:
+    """A site to which there is a link now."""
+
+    name: str
+    rtt_ms: float  # without queues
+    loss: float
+    backlog_ms: float  # the time until the link has sent what it was given
+
+
+@dataclass(frozen=True)
+class Site:
+    """The local knowledge of a class `NextHopRouter`, which `rhizome sim run --next-hop FILE.py` runs."""
+
+    name: str
+    time_ms: float
+    neighbours: list[Neighbour]
+    queued: dict[str, int]  # the packets that wait here for each destination
+
+
+def _finite(method: str, value: Any) -> float:
+    if not hasattr(value, "__float__") or not math.isfinite(value):
+        raise TypeError(f"{method} returned {value!r}; return finite numbers")
+    return float(value)
+
+
+def _answer_hop(router: object, message: dict[str, Any]) -> dict[str, Any]:
+    """Calls a method of a next-hop router, if it has that method."""
+    method = message["method"]
+    if not hasattr(router, method):
+        return {"type": "result"}
+    arguments: list[object] = [Packet(**message["packet"])] if message["packet"] else []
+    if site := message["site"]:
+        arguments.append(Site(**site | {"neighbours": [Neighbour(**each) for each in site["neighbours"]]}))
+    value = getattr(router, method)(*arguments, *message["rest"])
+    if method == "acknowledge":
+        value = _finite(method, value)
+    elif method == "advertise":
+        value = {name: _finite(method, number) for name, number in (value or {}).items()}
+    elif method != "route":
+        value = None
+    elif isinstance(value, Neighbour):
+        value = value.name
+    elif not isinstance(value, str | None):
+        raise TypeError(f"route returned {value!r}; return a neighbour, its name, or None to wait")
+    return {"type": "result", "value": value}
+
+
 def _parse_parameter(text: str) -> object:
     try:
         return json.loads(text)
@@ -362,15 +424,16 @@ def _parse_parameter(text: str) -> object:
         return text
 
 
-def _load(file: str, parameters: dict[str, str]) -> Callable[[], Router]:
+def _load(file: str, class_name: str, parameters: dict[str, str]) -> Callable[[], Router]:
     path = Path(file).resolve()
     sys.path.insert(0, str(path.parent))
     module = sys.modules["__router__"] = types.ModuleType("__router__")
     module.__file__ = str(path)
     exec(compile(path.read_bytes(), path, "exec"), vars(module))
-    router: Any = getattr(module, "Router", None)
+    router: Any = getattr(module, class_name, None)
     if router is Router or not hasattr(router, "route"):
-        raise TypeError(f"{file} has no class Router with a method route(self, request, nodes); add one")
+        arguments = "request, nodes" if class_name == "Router" else "packet, site"
+        raise TypeError(f"{file} has no class {class_name} with a method route(self, {arguments}); add one")
     return functools.partial(router, **{name: _parse_parameter(text) for name, text in parameters.items()})
 
 
@@ -392,10 +455,14 @@ def _serve() -> None:
     try:
         start = json.loads(sys.stdin.readline())
         _seed(start["seed"])
-        routers, methods = _create(_load(start["file"], start["parameters"]))
+        routers, methods = _create(_load(start["file"], start["class"], start["parameters"]))
         send({"type": "done", "methods": methods})
         for line in sys.stdin:
-            send(_answer(routers, _Step(json.loads(line))))
+            message = json.loads(line)
+            if message["type"] == "hop":
+                send(_answer_hop(routers[message["router"]], message))
+            else:
+                send(_answer(routers, _Step(message)))
     except BaseException as error:
         frames = error.__traceback__
         while frames and frames.tb_frame.f_globals is globals():

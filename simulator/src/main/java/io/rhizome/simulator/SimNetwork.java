@@ -34,6 +34,7 @@ public final class SimNetwork {
   private Topology topology;
   private double jitter = DEFAULT_JITTER;
   private ByteCounter counter = (from, to, bytes) -> {};
+  private LinkLoss linkLoss = (from, to) -> 0;
   private double loss;
   private double duplicated;
   private double reordered;
@@ -46,6 +47,16 @@ public final class SimNetwork {
     void onPacket(int from, int to, int bytes);
   }
 
+  /** The loss of links that change over time. */
+  @FunctionalInterface
+  public interface LinkLoss {
+    /**
+     * Returns the share of packets that are lost between two hosts, by their numbers; 1 if they
+     * have no link.
+     */
+    double share(int from, int to);
+  }
+
   /** Creates a network without faults, whose random effects derive from {@code seeds}. */
   public SimNetwork(VirtualTime time, Random seeds) {
     this.time = time;
@@ -56,6 +67,11 @@ public final class SimNetwork {
   /** Sets the topology. The default is {@link Topology#wide}. */
   public void topology(Topology other) {
     topology = other;
+  }
+
+  /** Sets additional loss for each link. */
+  public void loseWith(LinkLoss other) {
+    linkLoss = other;
   }
 
   /** Sets the counter of packets. */
@@ -343,6 +359,10 @@ public final class SimNetwork {
       return true;
     }
     if (to.lossIn > 0 && random.nextDouble() < to.lossIn) {
+      return true;
+    }
+    double onLink = linkLoss.share(from.number, to.number);
+    if (onLink > 0 && random.nextDouble() < onLink) {
       return true;
     }
     if (!from.lossTo.isEmpty()) {

@@ -72,6 +72,7 @@ final class EpisodesCommand implements Callable<Integer> {
             Collections.singletonMap(file, ScenarioFiles.text(file)),
             List.of(),
             List.of(),
+            List.of(),
             settings.stream().map(Sweep::ofOne).toList(),
             List.of(),
             plugins,

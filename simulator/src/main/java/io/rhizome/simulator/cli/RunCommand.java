@@ -107,6 +107,14 @@ final class RunCommand implements Callable<Integer> {
   List<String> placements = List.of();
 
   @Option(
+      names = "--next-hop",
+      paramLabel = "NAME|CLASS|FILE.py",
+      description =
+          "Choose the next hop of each message in a mesh with shortest_path, q_routing, a class or a Python file;"
+              + " default is the nodes' own paths. Repeat the option to compare routers.")
+  List<String> nextHops = List.of();
+
+  @Option(
       names = "--plugin",
       paramLabel = "JAR",
       description = "A jar with your own routers and placement rules.")
@@ -153,12 +161,17 @@ final class RunCommand implements Callable<Integer> {
     if (!(found instanceof Scenario gossip)) {
       return compare();
     }
-    for (String option : List.of("--router", "--placement", "--set", "--sweep", "--html")) {
+    for (String option :
+        List.of("--router", "--placement", "--next-hop", "--set", "--sweep", "--html")) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
         throw usage(
             "%s is for scenarios of kind %s, and %s is of kind gossip; remove the option"
                 .formatted(
-                    option, option.equals("--placement") ? "mesh" : "mesh or routing", file));
+                    option,
+                    List.of("--placement", "--next-hop").contains(option)
+                        ? "mesh"
+                        : "mesh or routing",
+                    file));
       }
     }
     if (files.size() > 1) {
@@ -229,6 +242,7 @@ final class RunCommand implements Callable<Integer> {
               scenarios,
               policies,
               placements,
+              nextHops,
               settings.stream().map(Sweep::ofOne).toList(),
               sweeps.stream().map(Sweep::ofSeveral).toList(),
               plugins,

@@ -33,7 +33,9 @@ final class ScenarioFiles {
           "hub",
           "hierarchy",
           "mesh",
-          "proxy");
+          "proxy",
+          "irregular-grid",
+          "moving");
 
   private ScenarioFiles() {}
 

@@ -7,6 +7,7 @@ import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Request;
 import io.rhizome.simulator.mesh.MeshLayout.Location;
 import io.rhizome.simulator.mesh.RequestResult.Ending;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +101,7 @@ final class MeshClient implements MeshRequest.Caller {
             served == null ? "" : served.machine().name(),
             served == null ? "" : served.machine().site().name(),
             served == null ? 0 : served.hops(),
+            served == null ? List.of() : served.relays(),
             cargo.bytes,
             run.simulation.nowNanos() - sentNanos,
             firstTokenNanos,

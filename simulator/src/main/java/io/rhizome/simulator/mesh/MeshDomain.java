@@ -102,45 +102,46 @@ final class MeshDomain {
       BiConsumer<@Nullable CacheReport, Load> answered,
       Runnable ended) {
     long askedAt = node.nowNanos();
-    node.call(
-        peer,
-        MeshLinks.Traffic.CONTROL,
-        PROBE_BYTES + (long) Integer.BYTES * Prompt.hashCount(prompt.bytes()),
-        () -> true,
-        there ->
-            there.process(
+    new MeshCall(
+            node,
+            peer,
+            MeshLinks.Traffic.CONTROL,
+            PROBE_BYTES + (long) Integer.BYTES * Prompt.hashCount(prompt.bytes()),
+            MeshCall.Listener.of(
+                (call, there) ->
+                    there.process(
+                        () -> {
+                          MeshDomain asked = there.domain(model);
+                          Load load = asked.reportedLoad(model);
+                          RouterPayload payload = model.isEmpty() ? null : asked.payload(model);
+                          CacheReport cached =
+                              asked.runner instanceof EngineRunner held && !prompt.isEmpty()
+                                  ? held.cache.report(prompt)
+                                  : null;
+                          Forecast forecast =
+                              asked.runner instanceof EngineRunner held ? held.forecast() : null;
+                          call.reply(
+                              PROBE_BYTES,
+                              () ->
+                                  node.process(
+                                      () -> {
+                                        if (runner instanceof EngineRunner own) {
+                                          own.history.onForecast(node.nowNanos(), peer, forecast);
+                                        }
+                                        call.end();
+                                        peers.onLoad(node.nowNanos(), askedAt, peer, model, load);
+                                        if (payload != null) {
+                                          peers.onPayload(node.nowNanos(), peer, model, payload);
+                                        }
+                                        answered.accept(cached, load);
+                                        ended.run();
+                                      }));
+                        }),
                 () -> {
-                  MeshDomain asked = there.domain(model);
-                  Load load = asked.reportedLoad(model);
-                  RouterPayload payload = model.isEmpty() ? null : asked.payload(model);
-                  CacheReport cached =
-                      asked.runner instanceof EngineRunner held && !prompt.isEmpty()
-                          ? held.cache.report(prompt)
-                          : null;
-                  Forecast forecast =
-                      asked.runner instanceof EngineRunner held ? held.forecast() : null;
-                  there.reply(
-                      node,
-                      MeshLinks.Traffic.CONTROL,
-                      PROBE_BYTES,
-                      () ->
-                          node.process(
-                              () -> {
-                                if (runner instanceof EngineRunner own) {
-                                  own.history.onForecast(node.nowNanos(), peer, forecast);
-                                }
-                                peers.onLoad(node.nowNanos(), askedAt, peer, model, load);
-                                if (payload != null) {
-                                  peers.onPayload(node.nowNanos(), peer, model, payload);
-                                }
-                                answered.accept(cached, load);
-                                ended.run();
-                              }));
-                }),
-        () -> {
-          onFailure(peer, false);
-          ended.run();
-        });
+                  onFailure(peer, false);
+                  ended.run();
+                }))
+        .start(/* repeatable= */ true);
   }
 
   void onFailure(NodeId peer, boolean connection) {

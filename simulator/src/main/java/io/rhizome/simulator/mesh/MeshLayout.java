@@ -29,6 +29,7 @@ public final class MeshLayout {
   private final List<Location> sites = new ArrayList<>();
   private final List<Machine> machines = new ArrayList<>();
   private final SortedMap<String, Location> byName = new TreeMap<>();
+  private final List<List<Machine>> machinesBySite = new ArrayList<>();
   private final MeshScenario.Latencies latencies;
   private final List<LatencyMatrix> matrices;
 
@@ -58,11 +59,17 @@ public final class MeshLayout {
     }
   }
 
-  MeshLayout(MeshScenario scenario, MeshInputs inputs) {
+  MeshLayout(MeshScenario scenario, MeshInputs inputs, List<String> inGraph) {
     latencies = scenario.latencies();
     matrices = inputs.matrices();
-    for (SiteSetup setup : setups(scenario, inputs)) {
+    for (SiteSetup setup : setups(scenario, inputs, inGraph)) {
       add(new Location(sites.size(), setup, scenario.tier(setup.tier())));
+    }
+    if (!inGraph.isEmpty()
+        && (!scenario.workload().via().isEmpty()
+            || sites.stream().anyMatch(site -> site.nodes() == 0))) {
+      throw new IllegalArgumentException(
+          "graph: clients send only to their own site; give each site a node, and remove workload.via");
     }
     if (machines.isEmpty()) {
       throw new IllegalArgumentException("sites: no site has a node; set nodes to 1 or more");
@@ -106,16 +113,18 @@ public final class MeshLayout {
             matrices.isEmpty()
                 ? estimateMillis(from.setup(), to.setup())
                 : measuredMillis(period, places[from.number()], places[to.number()]);
-        long uplinks = 2 * (from.setup().delay().toNanos() + to.setup().delay().toNanos());
-        long nanos =
-            Math.round(
-                (Double.isNaN(millis) ? millisOfOtherPeriod(period, from, to) : millis)
-                    * 1e6
-                    * latencies.scale());
-        all[from.number()][to.number()] = Math.max(LAN_RTT_NANOS, nanos + uplinks);
+        all[from.number()][to.number()] =
+            roundTripNanos(
+                from, to, Double.isNaN(millis) ? millisOfOtherPeriod(period, from, to) : millis);
       }
     }
     return all;
+  }
+
+  /** Applies the scenario's scale and the delays of both uplinks to a round trip. */
+  long roundTripNanos(Location from, Location to, double millis) {
+    long uplinks = 2 * (from.setup().delay().toNanos() + to.setup().delay().toNanos());
+    return Math.max(LAN_RTT_NANOS, Math.round(millis * 1e6 * latencies.scale()) + uplinks);
   }
 
   private int place(int period, Location site) {
@@ -148,9 +157,13 @@ public final class MeshLayout {
   }
 
   /** Without sites of its own, a scenario has those of its matrix, or else of its trace. */
-  private static List<SiteSetup> setups(MeshScenario scenario, MeshInputs inputs) {
+  private static List<SiteSetup> setups(
+      MeshScenario scenario, MeshInputs inputs, List<String> inGraph) {
     List<SiteSetup> given =
         Stream.concat(scenario.sites().stream(), inputs.places().stream()).toList();
+    if (!inGraph.isEmpty()) {
+      return setupsOfGraph(given, inGraph);
+    }
     if (!given.isEmpty()) {
       return given;
     }
@@ -163,6 +176,23 @@ public final class MeshLayout {
                 .distinct()
                 .toList();
     return (names.isEmpty() ? DEFAULT_SITES : names).stream().map(SiteSetup::named).toList();
+  }
+
+  /**
+   * Returns the sites of a graph in its order, as the scenario describes them or with the defaults.
+   */
+  private static List<SiteSetup> setupsOfGraph(List<SiteSetup> given, List<String> names) {
+    List<String> described = given.stream().map(SiteSetup::name).toList();
+    for (String name : described) {
+      if (!names.contains(name)) {
+        throw unknown("sites", "site in the graph", name, names);
+      }
+    }
+    return Stream.concat(
+            given.stream(),
+            names.stream().filter(name -> !described.contains(name)).map(SiteSetup::named))
+        .sorted(Comparator.comparingInt(site -> names.indexOf(site.name())))
+        .toList();
   }
 
   private void add(Location site) {
@@ -180,6 +210,8 @@ public final class MeshLayout {
     for (int i = 1; i <= site.nodes(); i++) {
       machines.add(new Machine(machines.size(), site.name() + "-" + i, site));
     }
+    machinesBySite.add(
+        List.copyOf(machines.subList(machines.size() - site.nodes(), machines.size())));
     if (Math.max(sites.size(), machines.size()) > TierSetup.MAX_NODES) {
       throw new IllegalArgumentException(
           "sites: there are more than %d sites or nodes; use fewer".formatted(TierSetup.MAX_NODES));
@@ -207,6 +239,10 @@ public final class MeshLayout {
   /** Returns the machines, site by site. */
   public List<Machine> machines() {
     return Collections.unmodifiableList(machines);
+  }
+
+  List<Machine> machinesOf(Location site) {
+    return machinesBySite.get(site.number());
   }
 
   /** Returns the round trip at the start, without jitter and queues. */

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -36,6 +37,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A node of a simulated mesh, from its start to its crash. A restart creates a new instance. */
@@ -202,43 +204,41 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
             });
   }
 
-  /** Sends a message that is dropped if the receiver is down. */
-  void send(NodeId to, Traffic kind, long bytes, Consumer<MeshNode> arrival) {
-    call(to, kind, bytes, () -> true, arrival, () -> {});
+  /** Returns the relays of the best permitted path to a peer; empty if there is no path. */
+  Optional<List<NodeId>> relays(NodeId to, Predicate<NodeId> mayPass) {
+    return run.hops == null && !to.equals(id())
+        ? policy.paths().relays(to, mayPass)
+        : Optional.of(List.of());
   }
 
-  /**
-   * Sends a message, and returns the bytes between sites. Runs {@code refused} here if the receiver
-   * is down. A lost message is only sent again while it is {@code wanted}.
-   */
-  long call(
-      NodeId to,
-      Traffic kind,
+  /** Sends a message on the best permitted path. It is dropped if that fails. */
+  void send(NodeId to, Predicate<NodeId> mayPass, MeshPath.Message message) {
+    relays(to, mayPass).ifPresent(relays -> MeshPath.of(this, relays, to).send(message));
+  }
+
+  @Override
+  public void after(long nanos, Runnable action) {
+    run.simulation.queue().at(nowNanos() + nanos, ifRunning(action));
+  }
+
+  @Override
+  public void echo(
+      List<NodeId> relays,
+      NodeId peer,
       long bytes,
       BooleanSupplier wanted,
-      Consumer<MeshNode> arrival,
+      Runnable answered,
       Runnable refused) {
-    Runnable deliver =
-        () -> {
-          MeshNode there = run.node(to);
-          if (there.isRunning()) {
-            arrival.accept(there);
-          } else {
-            there.reply(this, Traffic.CONTROL, 0, refused);
-          }
-        };
-    return run.links.send(
-        machine.site(),
-        run.node(to).machine.site(),
-        kind,
-        bytes,
-        new MeshLinks.Withdrawable(wanted, deliver));
-  }
-
-  /** Sends a message on a caller's connection, and returns the bytes between sites. */
-  long reply(MeshNode caller, Traffic kind, long bytes, Runnable arrival) {
-    return run.links.send(
-        machine.site(), caller.machine.site(), kind, bytes, caller.ifRunning(arrival));
+    MeshPath path = MeshPath.of(this, relays, peer);
+    MeshPath.Message answer = MeshPath.Message.of(Traffic.PING, bytes, ifRunning(answered));
+    path.send(
+        new MeshPath.Message(
+            Traffic.PING,
+            bytes,
+            wanted,
+            size -> {},
+            sites -> path.reversed().send(answer),
+            ifRunning(refused)));
   }
 
   /** Returns an action that does nothing once this node has crashed. */
@@ -303,7 +303,11 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
 
   @Override
   public void send(NodeId to, Consumer<SimPlacementDriver> arrival) {
-    send(to, Traffic.CONTROL, REPORT_BYTES, there -> arrival.accept(there.placement));
+    send(
+        to,
+        relay -> true,
+        MeshPath.Message.of(
+            Traffic.CONTROL, REPORT_BYTES, () -> arrival.accept(run.node(to).placement)));
   }
 
   @Override

@@ -24,8 +24,8 @@ import io.rhizome.simulator.routing.HopErrors;
 import io.rhizome.simulator.scenario.ModelSetup;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A request at one node of a simulated mesh. Runs its attempts here, or forwards them. */
@@ -58,7 +58,13 @@ final class MeshRequest implements DispatchDriver.Port {
   }
 
   /** The origin of an answer. */
-  record Served(Machine machine, int hops, int cachedTokens) {}
+  record Served(Machine machine, int hops, List<String> relays, int cachedTokens) {
+    /** Adds the sites that the request passed earlier. */
+    Served after(List<String> earlier) {
+      return new Served(
+          machine, hops, Stream.concat(earlier.stream(), relays.stream()).toList(), cachedTokens);
+    }
+  }
 
   /** The part of a request that is the same at all nodes. */
   static final class Cargo {
@@ -276,7 +282,10 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     public void onEnd(int cachedTokens) {
-      answer(this, new Served(node.machine, request.path().visited().size(), cachedTokens), null);
+      answer(
+          this,
+          new Served(node.machine, request.path().visited().size(), List.of(), cachedTokens),
+          null);
     }
 
     @Override
@@ -286,30 +295,57 @@ final class MeshRequest implements DispatchDriver.Port {
   }
 
   /** An attempt at a peer. The methods of {@link Caller} run there, and send a message back. */
-  private final class Remote extends Attempt implements Caller {
+  private final class Remote extends Attempt implements Caller, MeshCall.Listener {
     private final Step.Forward step;
+    private final MeshCall call;
     private @Nullable MeshRequest there;
     private boolean streaming;
 
     Remote(Step.Forward step) {
       super(step);
       this.step = step;
+      call = new MeshCall(node, step.to(), Traffic.REQUEST, request.bytes(), this);
     }
 
     @Override
     protected void begin() {
       remotes.add(this);
-      cargo.bytes +=
-          node.call(
-              step.to(),
-              Traffic.REQUEST,
-              request.bytes(),
-              () -> driver.isPending(this),
-              this::arrive,
-              () -> driver.onBroken(this, new Failure(Failure.Kind.REFUSED, "connection refused")));
+      call.start(request.repeatable());
     }
 
-    private void arrive(MeshNode peer) {
+    @Override
+    public boolean mayPass(NodeId relay) {
+      ClusterView view = view();
+      return view.rules(request).objectionToPass(view, relay) == null;
+    }
+
+    @Override
+    public void onCrossed(long bytes) {
+      cargo.bytes += bytes;
+    }
+
+    @Override
+    protected void onQuiet() {
+      call.onQuiet();
+    }
+
+    @Override
+    public void onStalled() {
+      driver.onStalled(this);
+    }
+
+    @Override
+    public void onBroken(boolean sent) {
+      driver.onBroken(
+          this,
+          sent
+              ? new Failure(Failure.Kind.BROKEN, "connection lost")
+              : new Failure(Failure.Kind.REFUSED, "connection refused"));
+    }
+
+    @Override
+    public void onArrived(MeshCall arrived, MeshNode peer) {
+      cancelThere();
       Request onward = request.forwardedBy(node.id(), step.target());
       there = new MeshRequest(peer, cargo, onward, peer.nowNanos() + step.timeoutNanos(), this);
       there.start();
@@ -317,22 +353,20 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     protected void cancel() {
-      node.send(
-          step.to(),
-          Traffic.REQUEST,
-          0,
-          peer -> Optional.ofNullable(there).ifPresent(MeshRequest::cancel));
+      call.cancel(this::cancelThere);
+    }
+
+    private void cancelThere() {
+      Optional.ofNullable(there).ifPresent(MeshRequest::cancel);
     }
 
     private void broke() {
-      driver.onBroken(this, new Failure(Failure.Kind.BROKEN, "connection lost"));
+      call.end();
+      onBroken(true);
     }
 
     private void reply(long bytes, Runnable arrival) {
-      cargo.bytes +=
-          Objects.requireNonNull(there)
-              .node
-              .reply(node, Traffic.REQUEST, bytes, () -> node.process(arrival));
+      call.reply(bytes, () -> node.process(arrival));
     }
 
     @Override
@@ -356,13 +390,22 @@ final class MeshRequest implements DispatchDriver.Port {
           () -> {
             // Jitter may let the end of a short stream overtake its start.
             receiveFirstToken();
-            answer(this, served, report);
+            call.end();
+            Machine next = node.run.machine(step.to());
+            List<String> forwarder =
+                next.equals(served.machine()) ? List.of() : List.of(next.site().name());
+            answer(this, served.after(forwarder).after(call.relaySites()), report);
           });
     }
 
     @Override
     public void onError(DispatchError error, Report report) {
-      reply(0, () -> driver.onFailure(this, HopErrors.failure(error), report));
+      reply(
+          0,
+          () -> {
+            call.end();
+            driver.onFailure(this, HopErrors.failure(error), report);
+          });
     }
 
     @Override

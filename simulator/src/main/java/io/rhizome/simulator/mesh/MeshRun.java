@@ -10,6 +10,8 @@ import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
+import io.rhizome.simulator.graph.CurrentLinks;
+import io.rhizome.simulator.hop.NextHopSource;
 import io.rhizome.simulator.mesh.MeshLayout.Location;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
 import io.rhizome.simulator.placement.SimModels;
@@ -27,6 +29,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a mesh scenario. The same world, seed and choices give the same result. A run changes
@@ -44,6 +47,9 @@ public final class MeshRun {
   final MeshChoices choices;
   final Simulation simulation;
   final MeshLinks links;
+
+  /** Null if the nodes choose their own paths. */
+  final @Nullable HopNetwork hops;
 
   private final RandomStreams streams;
   private final SplittableRandom entries;
@@ -66,20 +72,26 @@ public final class MeshRun {
   private int starts;
   private double computeCost;
 
-  private MeshRun(MeshWorld world, long seed, MeshChoices choices) {
+  private MeshRun(
+      MeshWorld world, long seed, MeshChoices choices, @Nullable NextHopSource nextHops) {
     this.world = world;
     this.choices = choices;
     simulation = new Simulation(seed, GossipConfig.defaults());
     simulation.withoutTrace();
     streams = new RandomStreams(seed);
     entries = streams.of("entries", 0);
-    links = new MeshLinks(simulation, world, streams.of("links", 0));
+    CurrentLinks graph =
+        world.scenario().graph() == null
+            ? null
+            : new CurrentLinks(world.graph(seed), simulation.queue(), world.warmUp().toNanos());
+    links = new MeshLinks(simulation, world, graph, streams.of("links", 0));
     machines = world.layout().machines();
     machines.forEach(machine -> byId.put(SimNode.idOf(machine.host()), machine));
     crashes = new int[machines.size()];
     facts = readFacts();
     arrivals = Arrivals.draw(world, streams);
     results = new RequestResult[arrivals.size()];
+    hops = nextHops == null ? null : new HopNetwork(this, nextHops, streams.of("next hops", 0));
   }
 
   /**
@@ -90,8 +102,20 @@ public final class MeshRun {
    */
   public static MeshResult run(
       MeshWorld world, long seed, MeshChoices choices, DoubleConsumer progress) {
+    return run(world, seed, choices, null, progress);
+  }
+
+  /**
+   * Runs with next-hop routers in place of the nodes' own paths, unless {@code nextHops} is null.
+   */
+  public static MeshResult run(
+      MeshWorld world,
+      long seed,
+      MeshChoices choices,
+      @Nullable NextHopSource nextHops,
+      DoubleConsumer progress) {
     world.inputs().policy().check(choices.routers());
-    return new MeshRun(world, seed, choices).run(progress);
+    return new MeshRun(world, seed, choices, nextHops).run(progress);
   }
 
   /** Runs with the built-in routers, as the policy documents say. */
@@ -143,12 +167,25 @@ public final class MeshRun {
 
   private MeshNode create(Machine machine) {
     List<Endpoint> seeds =
-        machines.stream()
-            .limit(SEEDS)
+        seedsOf(machine.site())
             .filter(seed -> !seed.equals(machine))
             .map(seed -> Simulation.endpointOf(seed.host()))
             .toList();
     return new MeshNode(this, machine, seeds, streams.of("node", starts++));
+  }
+
+  /** In a graph, a node joins through its own site and its neighbours. */
+  private Stream<Machine> seedsOf(Location site) {
+    return world.scenario().graph() == null
+        ? machines.stream().limit(SEEDS)
+        : Stream.concat(Stream.of(site), links.neighbours(site).stream())
+            .map(near -> world.layout().machinesOf(near).get(0));
+  }
+
+  /** True if a node of a site is running. */
+  boolean isUp(Location site) {
+    return world.layout().machinesOf(site).stream()
+        .anyMatch(machine -> crashes[machine.number()] == 0);
   }
 
   /**

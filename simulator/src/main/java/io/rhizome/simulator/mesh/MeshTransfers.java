@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The downloads of one model in a run. Each node fetches from the holders that it knows of. */
@@ -98,7 +99,17 @@ final class MeshTransfers implements SwarmMember.Swarm {
   @Override
   public void send(SwarmMember from, SwarmMember to, int payloadBytes, Runnable arrive) {
     int bytes = payloadBytes == 0 ? index.chunks().size() / 4 : payloadBytes;
-    run.node(from.id()).send(to.id(), MeshLinks.Traffic.MODEL, bytes, there -> arrive.run());
+    run.node(from.id())
+        .send(to.id(), mayPass(from), MeshPath.Message.of(MeshLinks.Traffic.MODEL, bytes, arrive));
+  }
+
+  @Override
+  public List<NodeId> relays(SwarmMember from, NodeId to) {
+    return run.node(from.id()).relays(to, mayPass(from)).orElse(List.of());
+  }
+
+  private Predicate<NodeId> mayPass(SwarmMember sender) {
+    return relay -> run.node(sender.id()).policy.mayRelayFiles(model, relay);
   }
 
   @Override

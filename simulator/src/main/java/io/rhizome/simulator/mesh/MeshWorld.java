@@ -3,6 +3,9 @@ package io.rhizome.simulator.mesh;
 
 import io.rhizome.simulator.data.RecordedRequest;
 import io.rhizome.simulator.data.RunTimes;
+import io.rhizome.simulator.graph.Graph;
+import io.rhizome.simulator.routing.RandomStreams;
+import io.rhizome.simulator.scenario.GraphSetup;
 import io.rhizome.simulator.scenario.MeshScenario;
 import io.rhizome.simulator.scenario.ModelSetup;
 import io.rhizome.simulator.scenario.WorkloadSetup;
@@ -36,7 +39,7 @@ public final class MeshWorld {
   public MeshWorld(MeshScenario scenario, MeshInputs inputs) {
     this.scenario = scenario;
     this.inputs = inputs;
-    this.layout = new MeshLayout(scenario, inputs);
+    this.layout = new MeshLayout(scenario, inputs, graph(0).names());
     Set<String> withTokens =
         inputs.trace().stream()
             .filter(RecordedRequest::hasTokens)
@@ -83,6 +86,21 @@ public final class MeshWorld {
   /** Returns the contents of the scenario's files. */
   public MeshInputs inputs() {
     return inputs;
+  }
+
+  /**
+   * Returns the graph of a run, whose sites are those of the layout; empty if all sites reach each
+   * other.
+   */
+  public Graph graph(long seed) {
+    GraphSetup setup = scenario.graph();
+    try {
+      return setup == null
+          ? Graph.EMPTY
+          : setup.draw(inputs.graph(), duration(), new RandomStreams(seed).of("graph", 0));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("graph: " + e.getMessage(), e);
+    }
   }
 
   /** Returns the sites and machines. */

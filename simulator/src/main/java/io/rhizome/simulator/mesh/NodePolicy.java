@@ -2,6 +2,7 @@
 package io.rhizome.simulator.mesh;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.LinkState;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 /** The routers and rules of one simulated node. Not thread-safe. */
 public interface NodePolicy extends PlacementPolicy {
   /** The state of the node. */
-  interface Host extends PlacementView {
+  interface Host extends PlacementView, NodePaths.Wire {
     /** Returns the virtual time. */
     long nowNanos();
 
@@ -45,6 +46,12 @@ public interface NodePolicy extends PlacementPolicy {
 
   /** Returns the view that routers get. */
   ClusterView view(Peers peers, Supplier<Load> ownLoad, Request request);
+
+  /** Returns the paths to peers. */
+  NodePaths paths();
+
+  /** True if the files of a model may pass a relay. */
+  boolean mayRelayFiles(String model, NodeId relay);
 
   /** Returns the place of a member. */
   Place place(Member member);

@@ -2,6 +2,7 @@
 package io.rhizome.simulator.mesh;
 
 import io.rhizome.scheduler.DispatchError;
+import java.util.List;
 
 /**
  * The fate of one request, as its client saw it.
@@ -11,6 +12,7 @@ import io.rhizome.scheduler.DispatchError;
  * @param node the node that answered; empty if none did
  * @param site the site of that node
  * @param hops the times that the answered attempt was forwarded
+ * @param relays the sites that the answered attempt passed between its entry and its node
  * @param bytes the bytes that crossed between sites for all its attempts, with headers
  * @param latencyNanos the time to the end of the answer, or to the error
  * @param firstTokenNanos the time to the start of the answer; -1 if there was none
@@ -24,6 +26,7 @@ public record RequestResult(
     String node,
     String site,
     int hops,
+    List<String> relays,
     long bytes,
     long latencyNanos,
     long firstTokenNanos,

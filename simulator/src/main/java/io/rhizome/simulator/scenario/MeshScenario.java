@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param duration the time for which requests arrive; null for the trace's length or five minutes
  * @param warmUp the time before the first request, in which nodes meet and models are placed
  * @param loadAge the period in which a node renews the load that it reports; 0 for always current
+ * @param graph null if all sites reach each other
  * @param places a table of further sites; empty for none
  * @param tiers the machines and uplinks of each tier
  * @param policy files of policy documents; an entry of several lines is such a file's text
@@ -29,6 +30,7 @@ public record MeshScenario(
     Duration warmUp,
     Duration loadAge,
     Latencies latencies,
+    @Nullable GraphSetup graph,
     List<SiteSetup> sites,
     String places,
     SortedMap<String, TierSetup> tiers,

@@ -108,6 +108,7 @@ final class CoreRules {
               "org.jspecify..",
               "com.fasterxml.jackson..",
               "picocli..",
+              "javax.xml.stream",
               "io.rhizome.gossip",
               "io.rhizome.gossip.swim..",
               "io.rhizome.plugin",

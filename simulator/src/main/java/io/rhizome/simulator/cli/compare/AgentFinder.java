@@ -2,8 +2,10 @@
 package io.rhizome.simulator.cli.compare;
 
 import io.rhizome.simulator.agent.Agent;
+import io.rhizome.simulator.hop.NextHopSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 
 /** Resolves the routers that are programs outside the simulator. */
 public interface AgentFinder {
@@ -13,6 +15,14 @@ public interface AgentFinder {
    * @throws IllegalArgumentException if it selects a program that cannot be used
    */
   Optional<Agent.Source> find(String router);
+
+  /**
+   * Like {@link #find} for a value of {@code --next-hop}. The function starts the program for a
+   * seed.
+   */
+  default Optional<LongFunction<NextHopSource>> findNextHops(String router) {
+    return Optional.empty();
+  }
 
   /** Returns the further arguments that the replay of such a router needs. */
   default List<String> replayArguments() {

@@ -4,6 +4,7 @@ package io.rhizome.simulator.cli.compare;
 import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.agent.AgentRun;
 import io.rhizome.simulator.cli.input.MeshFiles;
+import io.rhizome.simulator.hop.NextHopSource;
 import io.rhizome.simulator.mesh.MeshChoices;
 import io.rhizome.simulator.mesh.MeshInputs;
 import io.rhizome.simulator.mesh.MeshResult;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleConsumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,13 +27,19 @@ final class MeshRunner implements Variant.Runner {
   private final MeshInputs inputs;
   private final Supplier<MeshChoices> choices;
   private final Agent.@Nullable Source agent;
+  private final @Nullable LongFunction<NextHopSource> nextHops;
 
   /** A world is large, so each run builds its own from the parts of one that was checked. */
-  MeshRunner(MeshWorld checked, Supplier<MeshChoices> choices, Agent.@Nullable Source agent) {
+  MeshRunner(
+      MeshWorld checked,
+      Supplier<MeshChoices> choices,
+      Agent.@Nullable Source agent,
+      @Nullable LongFunction<NextHopSource> nextHops) {
     this.scenario = checked.scenario();
     this.inputs = checked.inputs();
     this.choices = choices;
     this.agent = agent;
+    this.nextHops = nextHops;
     MeshChoices unused = choices.get();
   }
 
@@ -60,19 +68,25 @@ final class MeshRunner implements Variant.Runner {
   @Override
   public Variant.Result run(Variant variant, long seed, DoubleConsumer progress) {
     MeshWorld world = new MeshWorld(scenario, inputs);
-    MeshResult result =
-        agent == null
-            ? MeshRun.run(world, seed, choices.get(), progress)
-            : AgentRun.execute(
-                agent,
-                seed,
-                run ->
-                    MeshRun.run(
-                        world,
-                        seed,
-                        run.replaceRouter(choices.get(), world::deadlineNanos),
-                        progress));
-    return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
+    try (NextHopSource hops = nextHops == null ? null : nextHops.apply(seed)) {
+      MeshResult result =
+          agent == null
+              ? MeshRun.run(world, seed, choices.get(), hops, progress)
+              : AgentRun.execute(
+                  agent,
+                  seed,
+                  run ->
+                      MeshRun.run(
+                          world,
+                          seed,
+                          run.replaceRouter(choices.get(), world::deadlineNanos),
+                          hops,
+                          progress));
+      if (hops != null) {
+        hops.finish();
+      }
+      return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
+    }
   }
 
   @Override

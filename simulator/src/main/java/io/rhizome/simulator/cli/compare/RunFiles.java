@@ -82,7 +82,7 @@ public final class RunFiles implements Closeable {
     for (RequestResult request : requests) {
       write(
           "requests",
-          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end",
+          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end,relays",
           variant,
           List.of(
               seed,
@@ -98,7 +98,8 @@ public final class RunFiles implements Closeable {
               request.firstTokenNanos() < 0 ? Double.NaN : request.firstTokenNanos() / 1e6,
               request.inputTokens(),
               request.cachedTokens(),
-              request.outcome().name().toLowerCase(Locale.ROOT)));
+              request.outcome().name().toLowerCase(Locale.ROOT),
+              String.join(">", request.relays())));
     }
   }
 

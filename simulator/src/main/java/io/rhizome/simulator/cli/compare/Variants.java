@@ -6,6 +6,7 @@ import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.cli.input.InputFiles;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.data.RunTimes;
+import io.rhizome.simulator.hop.NextHopSource;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.NamedChoices;
 import io.rhizome.simulator.scenario.AnyScenario;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ public final class Variants {
 
   private static final String ROUTER = "router.";
   private static final String PLACEMENT = "placement.";
+  private static final String NEXT_HOP = "next-hop.";
 
   private final Comparison asked;
   private final MeshFiles files;
@@ -63,6 +66,7 @@ public final class Variants {
   private List<Variant> expand() throws IOException {
     requireDistinct("--router", asked.routers());
     requireDistinct("--placement", asked.placements());
+    requireDistinct("--next-hop", asked.nextHops());
     requireDistinct(
         "--set and --sweep",
         Stream.concat(asked.settings().stream(), asked.sweeps().stream())
@@ -73,7 +77,9 @@ public final class Variants {
       for (String file : asked.scenarios().keySet()) {
         for (String router : orEmpty(asked.routers())) {
           for (String placement : orEmpty(asked.placements())) {
-            variants.add(variant(file, router, placement, point));
+            for (String nextHop : orEmpty(asked.nextHops())) {
+              variants.add(variant(file, router, placement, nextHop, point));
+            }
           }
         }
       }
@@ -102,7 +108,8 @@ public final class Variants {
     double count =
         (double) asked.scenarios().size()
             * orEmpty(asked.routers()).size()
-            * orEmpty(asked.placements()).size();
+            * orEmpty(asked.placements()).size()
+            * orEmpty(asked.nextHops()).size();
     for (Sweep sweep : asked.sweeps()) {
       count *= sweep.values().size();
     }
@@ -126,18 +133,21 @@ public final class Variants {
     return points;
   }
 
-  private Variant variant(String file, String router, String placement, Map<String, String> point)
+  private Variant variant(
+      String file, String router, String placement, String nextHop, Map<String, String> point)
       throws IOException {
     Map<String, String> fields = new LinkedHashMap<>();
     asked.settings().forEach(setting -> fields.put(setting.path(), setting.values().get(0)));
     fields.putAll(point);
     String fullRouter = takeParameters(router, ROUTER, asked.routers(), fields);
     String fullPlacement = takeParameters(placement, PLACEMENT, asked.placements(), fields);
+    String fullNextHop = takeParameters(nextHop, NEXT_HOP, asked.nextHops(), fields);
     List<String> arguments = new ArrayList<>(List.of(file));
     asked.plugins().forEach(jar -> addOption(arguments, "--plugin", jar.toString()));
     addOption(arguments, "--router", fullRouter);
     Agent.Source agent = asked.agents().find(fullRouter).orElse(null);
-    if (agent != null) {
+    addOption(arguments, "--next-hop", fullNextHop);
+    if (agent != null || asked.agents().findNextHops(fullNextHop).isPresent()) {
       arguments.addAll(asked.agents().replayArguments());
     }
     addOption(arguments, "--placement", fullPlacement);
@@ -152,13 +162,16 @@ public final class Variants {
         MeshWorld world =
             files.world(file, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields));
         requireSupplied(router, world.hasEngine(), false);
+        shownRouter = nextHop.isEmpty() ? router : (router + " via " + nextHop).strip();
         runner =
             new MeshRunner(
                 world,
                 () -> choices.find(agent == null ? fullRouter : "", fullPlacement, warn),
-                agent);
+                agent,
+                nextHops(fullNextHop));
       } else if (scenario instanceof RoutingScenario routing
           && placement.isEmpty()
+          && nextHop.isEmpty()
           && fields.keySet().stream().noneMatch(FieldEdits::isOfDocument)) {
         shownRouter = router.isEmpty() ? RoutingRunner.DEFAULT_ROUTER : router;
         requireSpared(List.of(MeshFiles.path(file, routing.distribution().file())));
@@ -221,6 +234,20 @@ public final class Variants {
       provenance.addFile(inputs, path);
     }
     return inputs;
+  }
+
+  private @Nullable LongFunction<NextHopSource> nextHops(String selection) {
+    if (selection.isEmpty() || selection.equals(NamedChoices.DEFAULT)) {
+      return null;
+    }
+    return asked
+        .agents()
+        .findNextHops(selection)
+        .orElseGet(
+            () -> {
+              NextHopSource source = NextHopSource.find(selection);
+              return seed -> source;
+            });
   }
 
   private void requireSpared(List<Path> inputs) throws IOException {

@@ -5,11 +5,13 @@ import io.rhizome.simulator.data.LatencyMatrix;
 import io.rhizome.simulator.data.Position;
 import io.rhizome.simulator.data.RecordedRequest;
 import io.rhizome.simulator.data.RunTimes;
+import io.rhizome.simulator.graph.Graph;
 import io.rhizome.simulator.mesh.MeshInputs;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.SimulatedPolicy;
 import io.rhizome.simulator.mesh.TraceCoverage;
 import io.rhizome.simulator.scenario.Distribution;
+import io.rhizome.simulator.scenario.GraphSetup;
 import io.rhizome.simulator.scenario.MeshScenario;
 import io.rhizome.simulator.scenario.ModelSetup;
 import io.rhizome.simulator.scenario.SiteSetup;
@@ -41,6 +43,7 @@ public final class MeshFiles {
   private final Map<List<?>, Loaded<List<PlaceFile.Place>>> places = new LinkedHashMap<>();
   private final Map<List<?>, Loaded<List<RecordedRequest>>> traces = new LinkedHashMap<>();
   private final Map<List<?>, Loaded<RunTimes>> samples = new LinkedHashMap<>();
+  private final Map<List<?>, Loaded<Graph>> graphs = new LinkedHashMap<>();
 
   private interface Reader<T> {
     Loaded<T> read() throws IOException;
@@ -74,6 +77,7 @@ public final class MeshFiles {
     MeshInputs inputs =
         new MeshInputs(
             latencies == null ? List.of() : latencies.contents(),
+            graph(file, scenario.graph()),
             places(file, scenario.places()),
             trace == null ? List.of() : trace.contents(),
             runTimes,
@@ -123,6 +127,32 @@ public final class MeshFiles {
             traces,
             List.of(path, setup.unit(), setup.columns()),
             () -> TraceFile.read(path, unit(setup.unit()), setup.columns(), tell));
+  }
+
+  private Graph graph(String file, @Nullable GraphSetup setup) throws IOException {
+    if (setup == null) {
+      return Graph.EMPTY;
+    }
+    Graph.Builder graph = new Graph.Builder();
+    if (!setup.file().isEmpty()) {
+      Path path = path(file, setup.file());
+      graph.addAll(once(graphs, List.of(path), () -> GraphFile.links(path, tell)).tell(tell));
+    }
+    if (!setup.contacts().isEmpty()) {
+      Path path = path(file, setup.contacts());
+      graph.addAll(
+          once(graphs, List.of(path, "contacts"), () -> GraphFile.contacts(path, tell)).tell(tell));
+    }
+    if (!setup.positions().isEmpty()) {
+      Path path = path(file, setup.positions());
+      graph.addAll(
+          once(
+                  graphs,
+                  List.of(path, setup.range()),
+                  () -> GraphFile.positions(path, setup.range(), tell))
+              .tell(tell));
+    }
+    return graph.build();
   }
 
   private List<SiteSetup> places(String file, String name) throws IOException {
@@ -188,6 +218,12 @@ public final class MeshFiles {
             scenario.models().stream().map(model -> model.distribution().file()))
         .filter(name -> !name.isEmpty())
         .forEach(name -> tables.add(path(file, name)));
+    GraphSetup graph = scenario.graph();
+    if (graph != null) {
+      Stream.of(graph.file(), graph.contacts(), graph.positions())
+          .filter(name -> !name.isEmpty())
+          .forEach(name -> tables.add(path(file, name)));
+    }
     return tables;
   }
 

@@ -50,6 +50,41 @@ final class TableCells {
         });
   }
 
+  /**
+   * Reads a file without header, whose lines begin with these columns. Spaces or commas separate
+   * them, and # or % starts a line of comment.
+   */
+  static TableCells ofWords(SavedText text, List<String> columns) {
+    return new TableCells(
+        text.name(),
+        ',',
+        columns,
+        action -> {
+          long number = 0;
+          try (BufferedReader lines = text.open()) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+              number++;
+              List<String> words = words(line);
+              if (words.size() >= columns.size()) {
+                action.accept(new Row(number, words));
+              } else if (!words.isEmpty()) {
+                throw new InputException(
+                    "%s:%d: has %d cells; write %s"
+                        .formatted(text.name(), number, words.size(), String.join(" ", columns)));
+              }
+            }
+          }
+        });
+  }
+
+  /** Splits a line as {@link #ofWords} does. */
+  static List<String> words(String line) {
+    String text = line.strip();
+    return text.isEmpty() || text.startsWith("#") || text.startsWith("%")
+        ? List.of()
+        : List.of(text.split("[\\s,;]+", -1));
+  }
+
   /** Reads a file without header and quotes, whose cells are separated by tabs. */
   static TableCells withoutHeader(SavedText text, List<String> columns) {
     return new TableCells(

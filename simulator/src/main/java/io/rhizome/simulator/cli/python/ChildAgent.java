@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** A Python file with a class {@code Router}, in a process that lasts for one run. */
+/**
+ * A Python file with a class {@code Router} or {@code NextHopRouter}, in a process that lasts for
+ * one run.
+ */
 final class ChildAgent implements Agent {
   /** Reads the module from the first line of input, so that nothing needs to be installed. */
   private static final String BOOTSTRAP =
@@ -39,7 +42,8 @@ final class ChildAgent implements Agent {
     this.timeout = timeout;
   }
 
-  static Agent start(String python, Selection router, long seed, Duration timeout) {
+  static ChildAgent start(
+      String python, Selection router, String className, long seed, Duration timeout) {
     String module;
     PluginProcess process;
     try {
@@ -53,6 +57,7 @@ final class ChildAgent implements Agent {
     ObjectNode start =
         Messages.of("start")
             .put("file", router.name())
+            .put("class", className)
             .put("seed", seed)
             .putPOJO("parameters", router.parameters());
     try {
@@ -95,7 +100,7 @@ final class ChildAgent implements Agent {
     }
   }
 
-  private JsonNode ask(String message, String expectedType, String moment) {
+  JsonNode ask(String message, String expectedType, String moment) {
     String line;
     try {
       line = process.exchange(message, timeout);

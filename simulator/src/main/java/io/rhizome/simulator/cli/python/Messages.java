@@ -24,7 +24,8 @@ import java.util.stream.StreamSupport;
  * inquire {the same}                      ask {nodes, wait_ms}
  *
  * if Python is the child:                 (or error {message}, to any message)
- * start {file, parameters, seed}          done {methods}
+ * start {file, class, parameters, seed}   done {methods}
+ * hop {router, method, packet, site...}   result {value}
  * end {outcomes}                          done
  *
  * if Python is the parent:                (or reset, to any message)

@@ -3,6 +3,7 @@ package io.rhizome.simulator.cli.python;
 
 import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.cli.compare.AgentFinder;
+import io.rhizome.simulator.hop.NextHopSource;
 import io.rhizome.simulator.routing.Selection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import picocli.CommandLine.Option;
 
 /** The options of {@code rhizome sim run} for routers that are Python files. */
@@ -34,21 +36,35 @@ public final class PythonOptions implements AgentFinder {
 
   @Override
   public Optional<Agent.Source> find(String router) {
+    return select("--router", "Router", router)
+        .map(selection -> seed -> start(selection, "Router", seed));
+  }
+
+  @Override
+  public Optional<LongFunction<NextHopSource>> findNextHops(String router) {
+    return select("--next-hop", "NextHopRouter", router)
+        .map(selection -> seed -> new PythonNextHops(start(selection, "NextHopRouter", seed)));
+  }
+
+  private ChildAgent start(Selection router, String className, long seed) {
+    return ChildAgent.start(program, router, className, seed, Duration.ofSeconds(timeoutSeconds));
+  }
+
+  private Optional<Selection> select(String option, String className, String router) {
     if (!router.split(":", 2)[0].endsWith(".py")) {
       return Optional.empty();
     }
     Selection selection = Selection.parse(router);
     if (!Files.isRegularFile(Path.of(selection.name()))) {
       throw new IllegalArgumentException(
-          "--router: there is no file '%s'; name a Python file with a class Router"
-              .formatted(selection.name()));
+          "%s: there is no file '%s'; name a Python file with a class %s"
+              .formatted(option, selection.name(), className));
     }
     if (timeoutSeconds < 1) {
       throw new IllegalArgumentException(
           "--python-timeout must be at least 1, not " + timeoutSeconds);
     }
-    return Optional.of(
-        seed -> ChildAgent.start(program, selection, seed, Duration.ofSeconds(timeoutSeconds)));
+    return Optional.of(selection);
   }
 
   @Override

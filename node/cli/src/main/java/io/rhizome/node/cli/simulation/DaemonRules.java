@@ -2,8 +2,7 @@
 package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
-import io.rhizome.node.core.mesh.PathTable;
-import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import io.rhizome.node.policy.PolicyStore;
@@ -20,6 +19,7 @@ import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
 import io.rhizome.scheduler.routers.Routers;
+import io.rhizome.simulator.mesh.NodePaths;
 import io.rhizome.simulator.mesh.NodePolicy;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +32,11 @@ final class DaemonRules implements NodePolicy {
   private final PolicyRouting routing;
   private final LivePlacementPolicy placement;
   private final ClusterViewBuilder views;
+  private final SimulatedPaths paths;
 
   DaemonRules(PolicyStore store, Routers routers, Host host) {
     this.host = host;
+    paths = new SimulatedPaths(host);
     routing = PolicyRouting.watching(store, routers, host::timeOfDay);
     placement = new LivePlacementPolicy(store, routing, host, model -> Optional.empty());
     placement.watch(() -> {});
@@ -46,7 +48,7 @@ final class DaemonRules implements NodePolicy {
             now -> Load.UNKNOWN,
             routing,
             new Peers(List::of),
-            new PathTable(peer -> new LinkProfile(host.isMetered(peer), false, 0)),
+            paths.table,
             host.nowNanos());
     views.setFailover(placement);
   }
@@ -75,6 +77,19 @@ final class DaemonRules implements NodePolicy {
   @Override
   public ClusterView view(Peers peers, Supplier<Load> ownLoad, Request request) {
     return views.current(host.nowNanos(), peers, now -> ownLoad.get(), request);
+  }
+
+  @Override
+  public NodePaths paths() {
+    return paths;
+  }
+
+  @Override
+  public boolean mayRelayFiles(String model, NodeId relay) {
+    return host.membership()
+        .member(relay)
+        .filter(member -> routing.objectionToRelay(model, member) == null)
+        .isPresent();
   }
 
   @Override

@@ -86,7 +86,7 @@ class MeshComparisonTest {
     assertThat(requests.get(0))
         .startsWith("scenario,router,placement,models.m.service,seed,")
         .contains(",node,site,hops,bytes,");
-    assertThat(requests.get(1)).startsWith("'=two <b>,,,5ms,1,0,").endsWith(",answered");
+    assertThat(requests.get(1)).startsWith("'=two <b>,,,5ms,1,0,").endsWith(",answered,");
     assertThat(Files.readAllLines(directory.resolve("runs.csv"))).hasSize(3);
     assertThat(Files.readString(directory.resolve("links.csv"))).contains(",near,far,");
     assertThat(Files.readString(directory.resolve("summary.csv"))).contains(",between_sites_mb,");

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param isInDoubt tests whether the link from this node to a relay may be broken
  * @param ways the paths that the lists of links offer
  */
-record PathRanking(
+public record PathRanking(
     MembershipView view,
     Member peer,
     Map<PeerPath, Finding> findings,
@@ -41,7 +41,7 @@ record PathRanking(
    * @param paths the chosen one; if that has failed, followed by those that work
    * @param lead true if calls take them unprobed, because the direct link is missing or slow
    */
-  record Ways(LinkGraph graph, List<PeerPath> paths, boolean lead) {
+  public record Ways(LinkGraph graph, List<PeerPath> paths, boolean lead) {
     static final Ways NONE = new Ways(LinkGraph.EMPTY, List.of(), false);
   }
 
@@ -124,7 +124,7 @@ record PathRanking(
    * Returns the paths that one call tries in turn. Of the addresses that ignore probes it tries at
    * most one, and only as its first, because each costs the whole time-out to connect.
    */
-  List<PeerPath> toTry() {
+  public List<PeerPath> toTry() {
     List<PeerPath> paths = forCalls();
     if (paths.size() == 1) {
       return paths;

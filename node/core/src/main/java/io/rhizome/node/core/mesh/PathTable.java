@@ -66,10 +66,10 @@ public final class PathTable {
   private final Map<NodeId, Long> helpedSinceNanos = new HashMap<>();
 
   /** A probe to start now. Its result goes to {@link #onProbed}. */
-  record Probe(PeerPath path, long startedNanos, boolean padded) {}
+  public record Probe(PeerPath path, long startedNanos, boolean padded) {}
 
   /** The probes to start, and the time until the next tick; {@link Long#MAX_VALUE} for none. */
-  record Due(List<Probe> probes, long nextTickNanos) {}
+  public record Due(List<Probe> probes, long nextTickNanos) {}
 
   /** Creates a table without evidence. {@code links} describes the link to a peer. */
   public PathTable(Function<NodeId, LinkProfile> links) {
@@ -95,7 +95,8 @@ public final class PathTable {
     return ranking(nowNanos, view, peer, any -> true);
   }
 
-  PathRanking ranking(long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
+  public PathRanking ranking(
+      long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     return new PathRanking(
         view,
         peer,
@@ -260,21 +261,21 @@ public final class PathTable {
     return state != null && state.isBlocked();
   }
 
-  boolean hasFailed(PeerPath path) {
+  public boolean hasFailed(PeerPath path) {
     return findings(path.peer()).get(path) instanceof Finding.Fails;
   }
 
-  boolean works(PeerPath path) {
+  public boolean works(PeerPath path) {
     return findings(path.peer()).get(path) instanceof Finding.Works;
   }
 
   /** True if a path works, and has done so after a time. */
-  boolean hasWorkedSince(PeerPath path, long nanos) {
+  public boolean hasWorkedSince(PeerPath path, long nanos) {
     return findings(path.peer()).get(path) instanceof Finding.Works works
         && works.atNanos() - nanos > 0;
   }
 
-  Trust trust(PeerPath path) {
+  public Trust trust(PeerPath path) {
     Map<PeerPath, Finding> findings = findings(path.peer());
     if (!(findings.get(path) instanceof Finding.Fails fails)) {
       return Trust.TRUSTED;
@@ -293,7 +294,7 @@ public final class PathTable {
    * Records that a connection was pinged. Retries and detours avoid its link until the answer is
    * due, unless a slowdown explains the silence.
    */
-  synchronized void onPinged(long nowNanos, PeerPath path, long answerNanos) {
+  public synchronized void onPinged(long nowNanos, PeerPath path, long answerNanos) {
     if (path.isDirect()) {
       PeerState state = state(nowNanos, path.peer());
       if (!state.slowdown.lasts(nowNanos)) {
@@ -303,13 +304,13 @@ public final class PathTable {
   }
 
   /** Records that a connection could not be made, broke, or fell silent. */
-  synchronized void onFailed(long nowNanos, PeerPath path, PathFault fault) {
+  public synchronized void onFailed(long nowNanos, PeerPath path, PathFault fault) {
     state(nowNanos, path.peer()).onFailed(nowNanos, path, fault);
     reportToWays(nowNanos, path);
   }
 
   /** Records the late answer to a ping. */
-  synchronized void onPingAnswered(long nowNanos, PeerPath path, long sentNanos) {
+  public synchronized void onPingAnswered(long nowNanos, PeerPath path, long sentNanos) {
     state(nowNanos, path.peer()).slowdown.onLateAnswer(nowNanos, sentNanos);
     if (findings(path.peer()).get(path) instanceof Finding.Fails fails
         && fails.fault() == PathFault.SILENT) {
@@ -332,7 +333,7 @@ public final class PathTable {
    *
    * @return true if the answer is news
    */
-  boolean onAnswered(long nowNanos, PeerPath path, long connectedNanos) {
+  public boolean onAnswered(long nowNanos, PeerPath path, long connectedNanos) {
     PeerState state = peers.get(path.peer());
     if (state == null) {
       return false;
@@ -358,7 +359,8 @@ public final class PathTable {
    * @param fault null if it has passed
    * @param rttNanos the round trip of its first packet; 0 if that is unknown
    */
-  synchronized void onProbed(long nowNanos, Probe probe, @Nullable PathFault fault, long rttNanos) {
+  public synchronized void onProbed(
+      long nowNanos, Probe probe, @Nullable PathFault fault, long rttNanos) {
     PeerPath path = probe.path();
     PeerState state = peers.get(path.peer());
     if (state == null) {
@@ -382,7 +384,7 @@ public final class PathTable {
    *
    * @param connected the peers to which this node has a connection, or is making one
    */
-  synchronized Due onTick(long nowNanos, MembershipView view, Set<NodeId> connected) {
+  public synchronized Due onTick(long nowNanos, MembershipView view, Set<NodeId> connected) {
     noteHelpedMembers(nowNanos, view);
     for (NodeId id : connected) {
       Member peer = view.members().get(id);
@@ -444,7 +446,7 @@ public final class PathTable {
   }
 
   /** Returns the link to a peer, as slow as its pings have lately shown it to be. */
-  LinkProfile link(long nowNanos, NodeId peer) {
+  public LinkProfile link(long nowNanos, NodeId peer) {
     PeerState state = peers.get(peer);
     LinkProfile measured = links.apply(peer);
     return state == null ? measured : state.slowdown.applyTo(nowNanos, measured);

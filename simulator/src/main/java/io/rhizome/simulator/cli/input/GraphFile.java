@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.input;
+
+import io.rhizome.simulator.graph.Graph;
+import io.rhizome.simulator.graph.Link;
+import io.rhizome.simulator.graph.Movement;
+import io.rhizome.text.InputException;
+import io.rhizome.text.table.ColumnName;
+import io.rhizome.text.table.SavedTable;
+import io.rhizome.text.table.SavedTable.Row;
+import io.rhizome.text.table.SavedText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Reads a graph from a table of links, of contacts or of positions. */
+final class GraphFile {
+  private static final List<String> ONE = List.of("source", "from", "src", "node1");
+  private static final List<String> OTHER = List.of("target", "to", "dst", "node2");
+  private static final List<String> SITE = List.of("site", "node", "id");
+
+  /** No scenario is longer, so a trace that starts later has the times of a calendar. */
+  private static final long WEEK_NANOS = Duration.ofDays(7).toNanos();
+
+  /** Unix times fit, and sums of times do not overflow. */
+  private static final double MAX_NANOS = 4e18;
+
+  /** Bounds the memory to about 200 MB. */
+  private static final int MAX_POSITIONS = 2_000_000;
+
+  private final Path file;
+  private final TableCells cells;
+  private final List<String> facts = new ArrayList<>();
+
+  /** The time in the file that becomes time 0. */
+  private long originNanos;
+
+  private int positions;
+
+  /**
+   * A file has a header if its first line has one of {@code keys}, and otherwise the columns {@code
+   * bare}.
+   */
+  private GraphFile(Path file, List<String> keys, List<String> bare, Consumer<String> warn)
+      throws IOException {
+    this.file = file;
+    SavedText text = InputFiles.open(file, warn);
+    List<String> first =
+        text.head()
+            .lines()
+            .map(TableCells::words)
+            .filter(words -> !words.isEmpty())
+            .findFirst()
+            .orElse(List.of());
+    if (first.stream().anyMatch(word -> keys.contains(ColumnName.of(word).key()))) {
+      cells = TableCells.of(SavedTable.withAnyOf(text, keys));
+    } else {
+      cells = TableCells.ofWords(text, bare);
+      facts.add("no header");
+      if (first.size() > bare.size()) {
+        warn.accept(
+            "warning: %s: only the first %d cells of a line are read; to use more, save it as CSV with a header"
+                .formatted(file, bare.size()));
+      }
+    }
+  }
+
+  /** Reads links that always exist, from an edge list or GraphML. */
+  static Loaded<Graph> links(Path file, Consumer<String> warn) throws IOException {
+    return InputFiles.open(file, warn).head().contains("<graphml")
+        ? GraphMlFile.read(file)
+        : new GraphFile(file, ONE, List.of("source", "target"), warn).readLinks(-1, -1);
+  }
+
+  /** Reads links that each have a start and an end. */
+  static Loaded<Graph> contacts(Path file, Consumer<String> warn) throws IOException {
+    GraphFile table =
+        new GraphFile(file, ONE, List.of("source", "target", "start_s", "end_s"), warn);
+    return table.readLinks(table.column(List.of("start")), table.column(List.of("end")));
+  }
+
+  /** Reads positions over time, and links the sites while they are in range. */
+  static Loaded<Graph> positions(Path file, double range, Consumer<String> warn)
+      throws IOException {
+    return new GraphFile(file, SITE, List.of("time_s", "site", "x", "y"), warn)
+        .readPositions(range);
+  }
+
+  private Loaded<Graph> readLinks(int start, int end) throws IOException {
+    int one = column(ONE);
+    int other = column(OTHER);
+    int[] fields =
+        LinkFields.KEYS.stream().mapToInt(cells::column).filter(column -> column >= 0).toArray();
+    cells.observe(fields);
+    if (start >= 0) {
+      cells.observe(start, end);
+      findOrigin(start);
+    }
+    Graph.Builder graph = new Graph.Builder();
+    forEachRow(
+        row -> {
+          Link.Quality quality = Link.Quality.DEFAULT;
+          for (int field : fields) {
+            if (!InputFiles.isGap(cells.text(row, field))) {
+              quality =
+                  LinkFields.with(quality, cells.columns().get(field), cells.number(row, field));
+            }
+          }
+          long fromNanos = start < 0 ? 0 : nanos(row, start);
+          long untilNanos = cells.text(row, end).isEmpty() ? Link.FOR_EVER : nanos(row, end);
+          if (untilNanos < fromNanos) {
+            throw cells.refusal(
+                row, end, "is before the start; write the time at which the contact ends");
+          }
+          graph.addLink(
+              cells.text(row, one), cells.text(row, other), fromNanos, untilNanos, quality);
+        });
+    return describe(file, graph.build(), summarize());
+  }
+
+  private Loaded<Graph> readPositions(double range) throws IOException {
+    int time = column(List.of("time"));
+    int site = column(SITE);
+    int x = column(List.of("x"));
+    int y = column(List.of("y"));
+    cells.observe(time, x, y);
+    findOrigin(time);
+    Map<String, NavigableMap<Long, Movement.Point>> points = new LinkedHashMap<>();
+    forEachRow(
+        row -> {
+          if (++positions > MAX_POSITIONS) {
+            throw new IllegalArgumentException(
+                "has more than %d positions; cut it with head".formatted(MAX_POSITIONS));
+          }
+          points
+              .computeIfAbsent(cells.text(row, site), first -> new TreeMap<>())
+              .put(
+                  nanos(row, time), new Movement.Point(cells.number(row, x), cells.number(row, y)));
+        });
+    Map<String, Movement.Track> tracks = new LinkedHashMap<>();
+    points.forEach((name, ofSite) -> tracks.put(name, Movement.Track.through(ofSite)));
+    long endNanos = points.values().stream().mapToLong(NavigableMap::lastKey).max().orElse(0);
+    Graph graph;
+    try {
+      graph = Movement.contacts(tracks, range, Math.min(WEEK_NANOS, endNanos));
+    } catch (IllegalArgumentException e) {
+      throw new InputException(file + ": " + e.getMessage(), e);
+    }
+    return describe(file, graph, summarize());
+  }
+
+  private int column(List<String> keys) {
+    int column = cells.column(keys.toArray(String[]::new));
+    return column >= 0 ? column : cells.namedColumn(keys.get(0));
+  }
+
+  private void findOrigin(int time) throws IOException {
+    LongSummaryStatistics times = new LongSummaryStatistics();
+    forEachRow(row -> times.accept(nanos(row, time)));
+    if (times.getMin() > WEEK_NANOS) {
+      originNanos = times.getMin();
+      facts.add("its earliest time is time 0");
+    }
+  }
+
+  private long nanos(Row row, int column) {
+    double unit = LinkFields.unitNanos(cells.columns().get(column));
+    return Math.round(unit * cells.amount(row, column, 0, MAX_NANOS / unit)) - originNanos;
+  }
+
+  private void forEachRow(Consumer<Row> action) throws IOException {
+    cells.forEach(
+        row -> {
+          try {
+            action.accept(row);
+          } catch (InputException e) {
+            throw e;
+          } catch (IllegalArgumentException e) {
+            throw new InputException("%s:%d: %s".formatted(file, row.line(), e.getMessage()), e);
+          }
+        });
+  }
+
+  private FileSummary summarize() {
+    FileSummary summary = cells.summarize();
+    facts.forEach(summary::addFact);
+    return summary;
+  }
+
+  /** Adds the size of a graph to its summary, and refuses one without links. */
+  static Loaded<Graph> describe(Path file, Graph graph, FileSummary summary) {
+    if (graph.links().isEmpty()) {
+      throw new InputException(
+          file + ": gives no link; is it the right file, and for positions the right range?");
+    }
+    summary.addFact(
+        "%d sites and %d two-way links, of which %d exist at time 0"
+            .formatted(
+                graph.names().size(),
+                graph.links().size(),
+                graph.links().stream().filter(link -> link.existsAt(0)).count()));
+    return new Loaded<>(graph, summary);
+  }
+}

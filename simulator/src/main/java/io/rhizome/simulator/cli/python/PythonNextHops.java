@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.python;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.simulator.agent.Agent;
+import io.rhizome.simulator.hop.NextHopRouter;
+import io.rhizome.simulator.hop.NextHopRouter.Packet;
+import io.rhizome.simulator.hop.NextHopRouter.Site;
+import io.rhizome.simulator.hop.NextHopSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Passes each call of the next-hop routers of a run to their instances in one Python process. */
+final class PythonNextHops implements NextHopSource {
+  private final ChildAgent child;
+  private int routers;
+
+  PythonNextHops(ChildAgent child) {
+    this.child = child;
+  }
+
+  @Override
+  public NextHopRouter create(RandomGenerator random) {
+    return new Instance(routers++);
+  }
+
+  @Override
+  public void finish() {
+    child.finish(new Agent.News(List.of(), List.of(), List.of()));
+  }
+
+  @Override
+  public void close() {
+    child.close();
+  }
+
+  private final class Instance implements NextHopRouter {
+    private final int number;
+
+    Instance(int number) {
+      this.number = number;
+    }
+
+    @Override
+    public @Nullable String route(Packet packet, Site site) {
+      return call("route", packet, site).textValue();
+    }
+
+    @Override
+    public double acknowledge(Packet packet, Site site) {
+      return call("acknowledge", packet, site).asDouble();
+    }
+
+    @Override
+    public void onAcknowledged(Packet packet, String neighbour, double elapsedMs, double value) {
+      JsonNode unused = call("on_acknowledged", packet, null, neighbour, elapsedMs, value);
+    }
+
+    @Override
+    public Map<String, Double> advertise(Site site) {
+      Map<String, Double> advert = new TreeMap<>();
+      call("advertise", null, site)
+          .properties()
+          .forEach(each -> advert.put(each.getKey(), each.getValue().asDouble()));
+      return advert;
+    }
+
+    @Override
+    public void onAdvert(String neighbour, Map<String, Double> advert) {
+      JsonNode unused = call("on_advert", null, null, neighbour, advert);
+    }
+
+    private JsonNode call(
+        String method, @Nullable Packet packet, @Nullable Site site, Object... rest) {
+      ObjectNode message =
+          Messages.of("hop")
+              .put("router", number)
+              .put("method", method)
+              .putPOJO("packet", packet)
+              .putPOJO("site", site)
+              .putPOJO("rest", rest);
+      return child.ask(Messages.format(message), "result", "its method " + method).path("value");
+    }
+  }
+}

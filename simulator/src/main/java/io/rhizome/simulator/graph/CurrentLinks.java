@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.graph;
+
+import io.rhizome.scheduler.time.EventQueue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The links of a graph that exist at the current time of a run. Not thread-safe. */
+public final class CurrentLinks {
+  private final List<Link> links;
+
+  /** For each site and neighbour, the positions of their current links in {@link #links}. */
+  private final List<SortedMap<Integer, SortedSet<Integer>>> current = new ArrayList<>();
+
+  /**
+   * Schedules all changes of the graph.
+   *
+   * @param startNanos the queue's time at the end of the warm-up
+   */
+  public CurrentLinks(Graph graph, EventQueue queue, long startNanos) {
+    links = graph.links();
+    graph.names().forEach(site -> current.add(new TreeMap<>()));
+    for (int i = 0; i < links.size(); i++) {
+      int position = i;
+      Link link = links.get(i);
+      update(position, 0);
+      for (long nanos : new long[] {link.fromNanos(), link.untilNanos()}) {
+        if (nanos > 0 && nanos != Link.FOR_EVER) {
+          queue.at(startNanos + nanos, () -> update(position, nanos));
+        }
+      }
+    }
+  }
+
+  private void update(int position, long nanos) {
+    Link link = links.get(position);
+    SortedSet<Integer> ofPair =
+        current.get(link.one()).computeIfAbsent(link.other(), first -> new TreeSet<>());
+    current.get(link.other()).put(link.one(), ofPair);
+    if (link.existsAt(nanos)) {
+      ofPair.add(position);
+    } else {
+      ofPair.remove(position);
+    }
+    if (ofPair.isEmpty()) {
+      current.get(link.one()).remove(link.other());
+      current.get(link.other()).remove(link.one());
+    }
+  }
+
+  /** Returns the quality of the link between two sites; null if there is none now. */
+  public Link.@Nullable Quality between(int one, int other) {
+    SortedSet<Integer> ofPair = current.get(one).get(other);
+    return ofPair == null ? null : links.get(ofPair.last()).quality();
+  }
+
+  /** Returns the sites to which a site has a link now, in order. */
+  public List<Integer> neighbours(int site) {
+    return List.copyOf(current.get(site).keySet());
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.input;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.simulator.graph.Graph;
+import io.rhizome.simulator.graph.Link;
+import io.rhizome.text.InputException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GraphFileTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  @TempDir Path directory;
+  private final List<String> warnings = new ArrayList<>();
+
+  private Path file(String text) throws IOException {
+    return Files.writeString(directory.resolve("graph"), text);
+  }
+
+  private Graph links(String text) throws IOException {
+    return GraphFile.links(file(text), warnings::add).contents();
+  }
+
+  @Test
+  void readsAnEdgeListWithoutHeaderAndWarnsOfFurtherCells() throws IOException {
+    Graph graph = links("# from NetworkX\n0 1 {'weight': 3}\n1\t2 {}\n\n");
+
+    assertThat(graph.names()).containsExactly("0", "1", "2");
+    assertThat(graph.links()).hasSize(2);
+    assertThat(warnings).singleElement().asString().contains("only the first 2 cells");
+  }
+
+  @Test
+  void readsTheQualityOfLinksFromATable() throws IOException {
+    assertThat(links("source,target,delay_ms,mbit,loss\na,b,5,2.5,0.01\nb,c,,,\n").links())
+        .extracting(Link::quality)
+        .containsExactly(new Link.Quality(10_000_000, 2_500_000, 0.01), Link.Quality.DEFAULT);
+  }
+
+  @Test
+  void readsLabelsPositionsAndDefaultsFromGraphMl() throws IOException {
+    Graph graph =
+        links(
+            """
+        <graphml xmlns="http://graphml.graphdrawing.org/xmlns">
+          <key id="l" for="node" attr.name="label"/>
+          <key id="y" for="node" attr.name="Latitude"/>
+          <key id="x" for="node" attr.name="Longitude"/>
+          <key id="s" for="edge" attr.name="LinkSpeedRaw"><default>1e6</default></key>
+          <graph edgedefault="undirected">
+            <node id="0"><data key="l">Pole</data><data key="y">90</data><data key="x">0</data></node>
+            <edge source="0" target="1"/>
+            <node id="1"><data key="l">Gulf</data><data key="y">0</data><data key="x">0</data></node>
+            <data key="l">The graph</data>
+          </graph>
+        </graphml>
+        """);
+
+    assertThat(graph.names()).containsExactly("Pole", "Gulf");
+    assertThat(graph.links().get(0).quality().rttNanos() / 1_000_000).isEqualTo(152);
+    assertThat(graph.links().get(0).quality().bitsPerSecond()).isEqualTo(1_000_000);
+  }
+
+  @Test
+  void startsATraceOfUnixTimesAtZero() throws IOException {
+    Graph graph =
+        GraphFile.contacts(
+                file("a b 1700000010 1700000030\nb c 1700000000 1700000005\n"), warnings::add)
+            .contents();
+
+    assertThat(graph.links())
+        .containsExactly(
+            new Link(0, 1, 10 * SECOND, 30 * SECOND, Link.Quality.DEFAULT),
+            new Link(1, 2, 0, 5 * SECOND, Link.Quality.DEFAULT));
+  }
+
+  @Test
+  void linksTwoSitesWhileOnePassesTheOther() throws IOException {
+    Path walk = file("time_s,node,x,y\n0,mast,0,0\n0,car,-100,0\n20,car,100,0\n");
+
+    assertThat(GraphFile.positions(walk, 35, warnings::add).contents().links())
+        .containsExactly(new Link(0, 1, 7 * SECOND, 14 * SECOND, Link.Quality.DEFAULT));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      a b~c | :2: has 1 cells
+      source,target,delay~a,b,5 | name it delay_ms
+      source,target,loss~a,b,5 | :2: loss must be from 0 to 1
+      source,other~a,b | has no column 'target'
+      a a | gives no link
+      <graphml><edge source="a" target="b"/></graphml> | which is missing
+      <!DOCTYPE g [<!ENTITY e "x">]><graphml><node id="&e;"/></graphml> | is not valid GraphML
+      """)
+  void namesTheFaultOfAFile(String lines, String message) {
+    assertThatThrownBy(() -> links(lines.replace('~', '\n')))
+        .isInstanceOf(InputException.class)
+        .hasMessageContaining(message);
+  }
+}
