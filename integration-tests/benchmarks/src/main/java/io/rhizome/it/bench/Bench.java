@@ -6,6 +6,7 @@ import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.fleet.FleetBench;
 import io.rhizome.it.bench.gossip.GossipBench;
+import io.rhizome.it.bench.hops.HopsBench;
 import io.rhizome.it.bench.household.HouseholdBench;
 import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
@@ -91,6 +92,7 @@ public final class Bench {
             files.get("--matrix"),
             files.get("--cities")),
         new SwarmBench(scale),
+        new HopsBench(scale),
         new SourcesBench(scale),
         new TelemetryBench(scale),
         new ServeBench(scale),

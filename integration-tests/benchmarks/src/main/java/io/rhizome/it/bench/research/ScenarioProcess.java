@@ -36,14 +36,14 @@ public final class ScenarioProcess {
   private ScenarioProcess() {}
 
   /** Returns the text of a built-in scenario, or of a file such as {@code policy/hub-policy}. */
-  static String builtIn(String name) throws IOException {
+  public static String builtIn(String name) throws IOException {
     try (InputStream in = MeshRun.class.getResourceAsStream("/scenarios/" + name + ".yaml")) {
       return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
   /** Runs each scenario once, and returns the readings in the same order. */
-  static List<Readings> run(Checkout checkout, long seed, List<String> scenarios)
+  public static List<Readings> run(Checkout checkout, long seed, List<String> scenarios)
       throws IOException, InterruptedException {
     Path lib = checkout.root().resolve("node/daemon/target/rhizome/lib");
     List<String> words = new ArrayList<>();
@@ -70,7 +70,10 @@ public final class ScenarioProcess {
       long began = System.nanoTime();
       MeshScenario scenario = (MeshScenario) ScenarioReader.read("scenario", text);
       MeshWorld world = MeshFiles.load("scenario", scenario, System.err::println);
-      Readings readings = read(world, MeshRun.run(world, Long.parseLong(args[0])));
+      long seed = Long.parseLong(args[0]);
+      MeshResult result = MeshRun.run(world, seed);
+      Readings readings =
+          scenario.graph() == null ? read(world, result) : GraphReadings.of(world, seed, result);
       double seconds = (System.nanoTime() - began) / 1e9;
       readings.with("speedup", world.duration().toSeconds() / seconds).with("seconds", seconds);
       System.out.println(PREFIX + JSON.writeValueAsString(readings.values()));
