@@ -24,7 +24,10 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 
 /** The subjectAltNames of a node's certificate. */
 public final class HostNames {
-  private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
+  /** The name that all nodes share, for clients that verify one name at several addresses. */
+  public static final String COMMON = "mesh.local";
+
+  private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1", COMMON);
 
   /** These characters of an id are 80 bits, so nobody can make a key for another node's name. */
   private static final int STABLE_CHARACTERS = 16;

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * envelope to one of them, which answers only admitted nodes, and only with a term that has begun.
  * So no node needs a key that signs, a renewer stores nothing, and a thief of either gains no term.
  *
- * <p>A term has one certificate with all hosts. If some are names, it has a second one without the
- * addresses, which BoringSSL refuses under a CA with constraints on addresses.
+ * <p>A term has one certificate with all hosts, and a second one without the addresses, which
+ * BoringSSL refuses under a CA with constraints on addresses.
  */
 public final class HostTerms {
   static final Duration TERM = Duration.ofDays(90);

@@ -343,9 +343,7 @@ public final class MeshAuthority {
     Set<String> all = HostNames.withinScope(NodeId.ofPublicKey(node.getEncoded()), hosts);
     List<String> names = all.stream().filter(host -> !HostNames.isAddress(host)).toList();
     X509Certificate forAll = issue(node, HostNames.exactly(all), now, life);
-    return hosts.stream().allMatch(HostNames::isAddress)
-        ? List.of(forAll)
-        : List.of(forAll, issue(node, HostNames.exactly(names), now, life));
+    return List.of(forAll, issue(node, HostNames.exactly(names), now, life));
   }
 
   private X509Certificate issue(PublicKey node, GeneralNames names, Instant now, Duration life) {

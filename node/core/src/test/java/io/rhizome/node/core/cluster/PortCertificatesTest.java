@@ -45,6 +45,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -224,7 +225,10 @@ class PortCertificatesTest {
     List<String> terms = new ArrayList<>();
     for (int term = 0; term < 4; term++) {
       Instant time = start.plus(Duration.ofDays(60L * (term - 2)));
-      terms.add(Pem.certificate(series.release(renewers.get(0), node.nodeId(), time).get(0)));
+      terms.add(
+          series.release(renewers.get(0), node.nodeId(), time).stream()
+              .map(Pem::certificate)
+              .collect(Collectors.joining()));
     }
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
