@@ -105,7 +105,9 @@ final class AttachedEngine {
     this.http = http;
     this.turnProbes = new TurnProbes(clock);
     this.clock = clock;
-    this.inspector = new EngineInspector(http.pages(settings.address(), settings.key()));
+    this.inspector =
+        new EngineInspector(
+            http.pages(settings.address(), settings.key()), settings.names().values());
     this.health = new EngineHealth(clock.getAsLong());
     this.known =
         new Known(health.report(), Collections.emptySortedMap(), Collections.emptySortedMap());

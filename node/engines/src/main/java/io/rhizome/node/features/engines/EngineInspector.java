@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineModel;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,13 +21,18 @@ final class EngineInspector {
 
   private static final String NO_ENGINE =
       "it answers, but neither GET /v1/models nor POST /v2/repository/index gives its models; is"
-          + " that the right port?";
+          + " that the right port? If it has no list, name its model with --name NAME=NAME";
 
+  private static final EngineReport UNKNOWN =
+      EngineReport.notReady(EngineState.UNSUPPORTED, NO_ENGINE);
+  private static final EngineReport LOADING =
+      EngineReport.notReady(EngineState.LOADING, "it is loading");
   private static final EngineReport LOCKED =
       EngineReport.notReady(
           EngineState.LOCKED, "it refuses the API key, or wants one: attach it with --key-file");
 
   private final Pages pages;
+  private final List<EngineModel> given;
   private final OllamaInspector ollama;
   private final OpenInferenceInspector openInference;
 
@@ -37,7 +43,15 @@ final class EngineInspector {
     CompletableFuture<EnginePage> post(String path, String json);
   }
 
-  EngineInspector(Pages pages) {
+  /** Takes the names that the operator gave as the models of a server that lists none. */
+  EngineInspector(Pages pages, Collection<String> names) {
+    this.given =
+        names.stream()
+            .filter(ListedModels::isName)
+            .distinct()
+            .limit(MAX_MODELS)
+            .map(EngineModel::named)
+            .toList();
     this.pages = pages;
     this.ollama = new OllamaInspector(pages);
     this.openInference = new OpenInferenceInspector(pages);
@@ -67,7 +81,14 @@ final class EngineInspector {
         yield models.isArray() || models.isNull() ? describe(models) : inspectOpenInference();
       }
       case 401, 403 -> done(LOCKED);
-      case 429, 503 -> done(EngineReport.notReady(EngineState.LOADING, "it is loading"));
+      case 429, 503 -> done(LOADING);
+      case 404, 405 ->
+          inspectOpenInference()
+              .thenCompose(
+                  report ->
+                      report.equals(UNKNOWN) && !given.isEmpty()
+                          ? inspectUnlisted()
+                          : done(report));
       default -> inspectOpenInference();
     };
   }
@@ -247,7 +268,24 @@ final class EngineInspector {
             found ->
                 found
                     .map(models -> EngineReport.ready(EngineKind.OPEN_INFERENCE, models))
-                    .orElseGet(() -> EngineReport.notReady(EngineState.UNSUPPORTED, NO_ENGINE)));
+                    .orElse(UNKNOWN));
+  }
+
+  /** A server that has /v2 is one of the Open Inference Protocol whose list has failed. */
+  private CompletableFuture<EngineReport> inspectUnlisted() {
+    return pages
+        .get("/v2")
+        .thenCompose(
+            tensors ->
+                tensors.status() != 404 && tensors.status() != 405
+                    ? done(UNKNOWN)
+                    : pages
+                        .get("/health")
+                        .thenApply(
+                            health ->
+                                health.status() == 503
+                                    ? LOADING
+                                    : EngineReport.ready(EngineKind.OPENAI, given)));
   }
 
   private static CompletableFuture<EngineReport> done(EngineReport report) {

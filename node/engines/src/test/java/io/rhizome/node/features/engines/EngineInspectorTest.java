@@ -16,20 +16,21 @@ import org.junit.jupiter.api.Test;
 class EngineInspectorTest {
   private final Map<String, EnginePage> pages = new HashMap<>();
 
-  private final EngineInspector inspector =
-      new EngineInspector(
-          new EngineInspector.Pages() {
-            @Override
-            public CompletableFuture<EnginePage> get(String path) {
-              return CompletableFuture.completedFuture(
-                  pages.getOrDefault(path, EnginePage.answered(404, "not found")));
-            }
+  private final EngineInspector.Pages server =
+      new EngineInspector.Pages() {
+        @Override
+        public CompletableFuture<EnginePage> get(String path) {
+          return CompletableFuture.completedFuture(
+              pages.getOrDefault(path, EnginePage.answered(404, "not found")));
+        }
 
-            @Override
-            public CompletableFuture<EnginePage> post(String path, String json) {
-              return get(path + " " + json);
-            }
-          });
+        @Override
+        public CompletableFuture<EnginePage> post(String path, String json) {
+          return get(path + " " + json);
+        }
+      };
+
+  private final EngineInspector inspector = new EngineInspector(server, List.of());
 
   private EngineReport inspect() {
     return inspector.inspect(false).join();
@@ -306,5 +307,19 @@ class EngineInspectorTest {
     pages.put("/v1/models", new EnginePage(EngineState.SILENT, 0, "it does not answer"));
     assertThat(inspect())
         .isEqualTo(EngineReport.notReady(EngineState.SILENT, "it does not answer"));
+  }
+
+  @Test
+  void takesTheGivenNamesForAServerWithoutAList() {
+    EngineInspector named = new EngineInspector(server, List.of("whisper-1"));
+    assertThat(inspect().problem()).contains("--name");
+    assertThat(named.inspect(false).join().models())
+        .map(EngineModel::ownName)
+        .containsExactly("whisper-1");
+
+    pages.put("/health", EnginePage.answered(503, ""));
+    assertThat(named.inspect(false).join().state()).isEqualTo(EngineState.LOADING);
+    page("/v2", "{}");
+    assertThat(named.inspect(false).join().state()).isEqualTo(EngineState.UNSUPPORTED);
   }
 }
