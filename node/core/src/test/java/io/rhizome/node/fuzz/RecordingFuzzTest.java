@@ -3,7 +3,7 @@ package io.rhizome.node.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.executor.tasks.Recording;
+import io.rhizome.node.executor.sound.Recording;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -44,6 +44,9 @@ public interface Executor extends AutoCloseable {
     return DeviceChoice.Placement.on(Device.CPU);
   }
 
+  /** Fails with {@code LOCAL_FAULT} if this machine lacks an engine. May block. */
+  default void requireEngine(String name) throws InferenceException {}
+
   /** Returns this machine's GPUs by index. The figures may be a few seconds old. */
   default List<Gpu> gpus() {
     return List.of();

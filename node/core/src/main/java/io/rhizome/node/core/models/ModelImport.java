@@ -69,6 +69,7 @@ final class ModelImport {
   /** Validates the manifest and opens a writer for one of its files. Thread-safe. */
   BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
     requireAcceptable(manifest);
+    engine.requireEngine(manifest);
     room.awaitForTrial(manifest, 0);
     if (!manifest.manifest().files().contains(file)) {
       throw new ModelException(Code.INVALID, manifest + " has no file '" + file.name() + "'");

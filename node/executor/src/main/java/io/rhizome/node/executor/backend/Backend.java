@@ -22,6 +22,9 @@ public interface Backend extends AutoCloseable {
     return true;
   }
 
+  /** Fails with the remedy if the backend is not available. */
+  default void requireAvailable() throws InferenceException {}
+
   /**
    * Initialises the backend, and unpacks its libraries if this machine lacks them. Idempotent and
    * blocking; called before each load. Fails with {@code LOCAL_FAULT} if the backend cannot run on

@@ -37,6 +37,13 @@ public final class GgufBackend implements Backend {
     return program.find().isPresent();
   }
 
+  @Override
+  public void requireAvailable() throws InferenceException {
+    if (!isAvailable()) {
+      throw notInstalled();
+    }
+  }
+
   /** llama.cpp divides the layers by the free memory of the devices that it is given. */
   @Override
   public GpuUse gpuUse() {

@@ -21,7 +21,12 @@ import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,10 +39,14 @@ final class TorchModel implements LoadedModel {
 
   private static final Logger log = LoggerFactory.getLogger(TorchModel.class);
 
+  /** Triton's name of an output ends with its place in the result, as in {@code OUTPUT__1}. */
+  private static final Pattern PLACE = Pattern.compile("__(\\d{1,4})$");
+
   private final Model model;
   private final PtSymbolBlock block;
   private final List<TensorSpec> outputs;
   private final boolean usesFreeCores;
+  private final boolean takesDictionary;
 
   /** The position of each declared input among the arguments, and of each output in the result. */
   private final int[] inputPositions;
@@ -48,6 +57,7 @@ final class TorchModel implements LoadedModel {
   TorchModel(Model model, Manifest manifest, TorchSignature signature) throws InferenceException {
     this.inputPositions = signature.bindInputs(manifest.inputs());
     this.outputPositions = signature.bindOutputs(manifest.outputs());
+    this.takesDictionary = signature.takesDictionary();
     this.model = model;
     this.block = (PtSymbolBlock) model.getBlock();
     this.outputs = manifest.outputs();
@@ -62,17 +72,25 @@ final class TorchModel implements LoadedModel {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
-    IValue[] arguments = new IValue[inputs.size()];
+    IValue[] arguments = new IValue[takesDictionary ? 1 : inputs.size()];
     // A thread-local setting. Without it, the second call with each new shape recompiles.
     JniUtils.setGraphExecutorOptimize(false);
     TorchThreads.set(usesFreeCores ? CallThreads.forCaller() : 1);
     try (NDManager manager = model.getNDManager().newSubManager()) {
       List<ByteBuffer> copies = ScratchMemory.copies(inputs);
-      for (int i = 0; i < arguments.length; i++) {
+      Map<String, PtNDArray> dictionary = new LinkedHashMap<>();
+      for (int i = 0; i < inputs.size(); i++) {
         Tensor input = inputs.get(i);
         NDArray array =
             manager.create(copies.get(i), shape(input), TorchBackend.type(input.datatype()));
-        arguments[inputPositions[i]] = IValue.from((PtNDArray) array);
+        if (takesDictionary) {
+          dictionary.put(input.name(), (PtNDArray) array);
+        } else {
+          arguments[inputPositions[i]] = IValue.from((PtNDArray) array);
+        }
+      }
+      if (takesDictionary) {
+        arguments[0] = IValue.stringMapFrom(dictionary);
       }
       try (IValue result = block.forward(arguments)) {
         return read(result.toNDList((PtNDManager) manager));
@@ -89,7 +107,11 @@ final class TorchModel implements LoadedModel {
   }
 
   private List<Tensor> read(NDList arrays) throws InferenceException {
-    if (arrays.size() != outputs.size()) {
+    int[] positions =
+        arrays.size() == outputs.size()
+            ? outputPositions
+            : outputs.stream().mapToInt(TorchModel::placeInName).toArray();
+    if (IntStream.of(positions).anyMatch(place -> place >= arrays.size())) {
       throw new InferenceException(
           Code.MODEL_FAILED,
           "the model does not match its manifest: expected "
@@ -100,11 +122,16 @@ final class TorchModel implements LoadedModel {
               + arrays.size());
     }
     List<Tensor> tensors = new ArrayList<>(arrays.size());
-    for (int i = 0; i < arrays.size(); i++) {
+    for (int i = 0; i < outputs.size(); i++) {
       String name = outputs.get(i).name();
-      tensors.add(read(name, find(arrays, outputPositions[i], name)));
+      tensors.add(read(name, find(arrays, positions[i], name)));
     }
     return tensors;
+  }
+
+  private static int placeInName(TensorSpec output) {
+    Matcher place = PLACE.matcher(output.name());
+    return place.find() ? Integer.parseInt(place.group(1)) : Integer.MAX_VALUE;
   }
 
   /** Finds a result by index, or by key if the model returns a dictionary, which is unordered. */

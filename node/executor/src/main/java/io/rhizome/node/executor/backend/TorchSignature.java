@@ -22,9 +22,11 @@ import java.util.zip.ZipFile;
  *
  * @param arguments the names after {@code self}; empty if the file has none
  * @param results the fields of the result if it is a named tuple of tensors, else empty
+ * @param takesDictionary true if its first argument is a dictionary of the inputs
  */
-public record TorchSignature(List<String> arguments, List<String> results) {
-  private static final TorchSignature UNNAMED = new TorchSignature(List.of(), List.of());
+public record TorchSignature(
+    List<String> arguments, List<String> results, boolean takesDictionary) {
+  private static final TorchSignature UNNAMED = new TorchSignature(List.of(), List.of(), false);
 
   /** Bounds the heap that one entry of the archive takes. */
   private static final int MAX_ENTRY_BYTES = 8 << 20;
@@ -36,6 +38,8 @@ public record TorchSignature(List<String> arguments, List<String> results) {
       Pattern.compile("(?ms)^ ++def forward\\((.*?)\\)(?: *+-> *+([^:]++))?:$");
   private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*+\"");
   private static final Pattern ARGUMENT = Pattern.compile("(?U),\\s*+(\\w++) *+:");
+  private static final Pattern DICTIONARY =
+      Pattern.compile("[^,]++,[^:]++: *+Dict\\[str, *+Tensor]");
   private static final Pattern FIELD = Pattern.compile("(?mU)^ ++(\\w++) *+: *+(.++)");
 
   /** Reads a TorchScript file. Blocks. */
@@ -52,7 +56,8 @@ public record TorchSignature(List<String> arguments, List<String> results) {
       String result = forward.group(2);
       return new TorchSignature(
           names(ARGUMENT, STRING.matcher(forward.group(1)).replaceAll("")),
-          result == null ? List.of() : tensorFields(classSource(archive, result)));
+          result == null ? List.of() : tensorFields(classSource(archive, result)),
+          DICTIONARY.matcher(forward.group(1)).lookingAt());
     }
   }
 
@@ -100,13 +105,13 @@ public record TorchSignature(List<String> arguments, List<String> results) {
   public List<String> unknownInputs(List<TensorSpec> inputs) {
     return inputs.stream()
         .map(TensorSpec::name)
-        .filter(name -> indexOf(name, arguments) < 0)
+        .filter(name -> !takesDictionary && indexOf(name, arguments) < 0)
         .toList();
   }
 
   /** Returns each input's position among the arguments; see {@link #bind}. */
   int[] bindInputs(List<TensorSpec> inputs) throws InferenceException {
-    return bind("input", inputs, arguments);
+    return bind("input", inputs, takesDictionary ? List.of() : arguments);
   }
 
   /** Returns each output's position in the result; see {@link #bind}. */

@@ -160,6 +160,11 @@ final class DeclaredSteps implements AutoCloseable {
     return Tensors.inputs(TextShapes.expected(manifest, flat), flat);
   }
 
+  /** Returns a bound on the memory that {@link #checkInputs} takes. */
+  long copiedBytes(List<Tensor> given) {
+    return table == null ? 0 : table.copiedBytes(given);
+  }
+
   /** The outputs of the answer to a request with these inputs. */
   List<TensorSpec> outputs(List<Tensor> given) {
     if (table != null && !areEncoded(given)) {

@@ -44,6 +44,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,9 @@ public final class LocalExecutor implements Executor {
   /** Image decoding may use a quarter of the heap. */
   private static final int IMAGE_SHARE = 4;
 
+  /** The limit on widened copies of tables. One request alone may exceed it. */
+  private static final long MAX_COPIED_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
   private static final Cancellable ENDED = () -> {};
 
   private final ExecutorConfig config;
@@ -82,6 +86,7 @@ public final class LocalExecutor implements Executor {
   private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
   private final Set<Task> submitted = ConcurrentHashMap.newKeySet();
+  private final AtomicLong copiedBytes = new AtomicLong();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final CompletableFuture<String> gpuLoss = new CompletableFuture<>();
   private volatile boolean closed;
@@ -256,6 +261,11 @@ public final class LocalExecutor implements Executor {
         }
       }
     }
+  }
+
+  @Override
+  public void requireEngine(String name) throws InferenceException {
+    backend(name).requireAvailable();
   }
 
   private Backend backend(String name) throws InferenceException {
@@ -454,8 +464,14 @@ public final class LocalExecutor implements Executor {
           Code.NOT_LOADED, "model " + request.model().shortName() + " is not loaded here");
     }
     boolean admitted = false;
+    long copied = resident.steps().copiedBytes(request.inputs());
+    long allCopied = copiedBytes.addAndGet(copied);
     int now = inFlight.incrementAndGet();
     try {
+      if (copied > 0 && allCopied > Math.max(copied, MAX_COPIED_BYTES)) {
+        throw new InferenceException(
+            Code.OVERLOADED, "other requests hold the memory for tables; try again later");
+      }
       if (now > config.limit()) {
         throw new InferenceException(
             Code.OVERLOADED, "the queue is full: " + config.limit() + " requests are in flight");
@@ -467,9 +483,10 @@ public final class LocalExecutor implements Executor {
       List<Tensor> inputs = steps.checkInputs(request.inputs());
       Tensors.requireOutputs(steps.outputs(request.inputs()), request.outputs());
       admitted = true;
-      return new Task(taskOwner, resident, request, inputs, responses);
+      return new Task(taskOwner, resident, request, inputs, copied, responses);
     } finally {
       if (!admitted) {
+        copiedBytes.addAndGet(-copied);
         inFlight.decrementAndGet();
         resident.release();
       }
@@ -512,6 +529,7 @@ public final class LocalExecutor implements Executor {
     @Override
     public void ended(Task task) {
       submitted.remove(task);
+      copiedBytes.addAndGet(-task.copiedBytes);
       inFlight.decrementAndGet();
       task.resident().release();
     }

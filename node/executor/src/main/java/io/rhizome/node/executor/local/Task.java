@@ -60,6 +60,10 @@ final class Task implements Runnable, Cancellable {
   private final Inference request;
   private final List<Tensor> inputs;
   private final Responses responses;
+
+  /** The memory that is reserved for copies of the inputs. */
+  final long copiedBytes;
+
   private volatile @Nullable StopSignal stop;
   private volatile Runnable dequeue = () -> {};
   private @Nullable RunClock clock;
@@ -69,7 +73,9 @@ final class Task implements Runnable, Cancellable {
       ResidentModel resident,
       Inference request,
       List<Tensor> inputs,
+      long copiedBytes,
       Responses responses) {
+    this.copiedBytes = copiedBytes;
     this.owner = owner;
     this.resident = resident;
     this.request = request;

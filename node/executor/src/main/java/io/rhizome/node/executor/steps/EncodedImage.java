@@ -57,8 +57,9 @@ record EncodedImage(
     }
   }
 
-  /** Parses the header and validates the file's structure, without decoding or copying. */
-  static EncodedImage parse(ByteBuffer file) throws ImageException {
+  /** Parses the header and validates the file's structure, without decoding its pixels. */
+  static EncodedImage parse(ByteBuffer sent) throws ImageException {
+    ByteBuffer file = MediaFormat.withoutBase64(sent);
     if (PngFile.is(file) || JpegFile.is(file) || WebpFile.is(file)) {
       return walk(file, null);
     }

@@ -4,8 +4,11 @@ package io.rhizome.node.executor.steps;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Image and audio formats, detected by their magic bytes. */
 public enum MediaFormat {
@@ -42,6 +45,12 @@ public enum MediaFormat {
   private static final int ID3_SIZE_OFFSET = 6;
   private static final int ID3_HEADER_BYTES = 10;
 
+  /** The start of Base64, with or without the head of a data URL. */
+  private static final Pattern BASE64 =
+      Pattern.compile("(data:[^,]*;base64,)?(?=[A-Za-z0-9+/]{32})");
+
+  private static final int BASE64_HEAD_BYTES = 160;
+
   private final String text;
   private final Kind kind;
   private final int offset;
@@ -76,6 +85,23 @@ public enum MediaFormat {
   /** The format of a file; empty if it is none of these. */
   public static Optional<MediaFormat> of(ByteBuffer file) {
     return bySignature(file).map(format -> format == MP3 ? afterTag(file.slice()) : format);
+  }
+
+  /** Decodes a file of these formats that was sent as Base64. Returns other bytes as they are. */
+  public static ByteBuffer withoutBase64(ByteBuffer sent) {
+    Matcher start =
+        BASE64.matcher(
+            StandardCharsets.ISO_8859_1.decode(
+                sent.slice(sent.position(), Math.min(sent.remaining(), BASE64_HEAD_BYTES))));
+    if (!start.lookingAt()) {
+      return sent;
+    }
+    try {
+      ByteBuffer file = Base64.getMimeDecoder().decode(sent.slice().position(start.end())).slice();
+      return of(file).isPresent() ? file : sent;
+    } catch (IllegalArgumentException notBase64) {
+      return sent;
+    }
   }
 
   /** Taggers also put ID3 before AAC and FLAC. The tag's size has seven bits in each byte. */

@@ -5,11 +5,13 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -83,16 +85,19 @@ public record TableColumn(
   }
 
   /**
-   * Returns the number that a client of FP32 means: a category that rounds to it, or else its
+   * Returns the number that a client of FP32 means: the category that rounds to it, or else its
    * shortest decimal. 26.1 may lie on a tree's threshold, and 26.100000381 beyond it.
    */
-  double widen(float value) {
+  double widen(float value, int row) throws InferenceException {
     double exact = value;
     if (!numbers.isEmpty()) {
-      for (Double category : Arrays.asList(numbers.floor(exact), numbers.ceiling(exact))) {
-        if (category != null && category.floatValue() == value) {
-          return category;
-        }
+      List<Double> meant =
+          roundingAlike(numbers, exact + 0.0, category -> category.floatValue() == value);
+      if (meant.size() > 1) {
+        throw refusal(row, value + " does not tell which category is meant; send it as FP64");
+      }
+      if (meant.size() == 1) {
+        return meant.get(0);
       }
     }
     for (double scale = 1; scale <= MAX_SCALE; scale *= 10) {
@@ -102,6 +107,21 @@ public record TableColumn(
       }
     }
     return exact;
+  }
+
+  /** Returns up to two of the known values that round to a number, which lie next to it. */
+  static <T> List<T> roundingAlike(NavigableSet<T> known, T number, Predicate<T> roundsToIt) {
+    List<T> found = new ArrayList<>();
+    for (Set<T> side :
+        List.of(known.headSet(number, false).descendingSet(), known.tailSet(number, true))) {
+      for (T value : side) {
+        if (found.size() == 2 || !roundsToIt.test(value)) {
+          break;
+        }
+        found.add(value);
+      }
+    }
+    return found;
   }
 
   private void checkMissing(int row) throws InferenceException {

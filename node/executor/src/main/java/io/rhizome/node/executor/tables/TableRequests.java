@@ -98,6 +98,22 @@ public final class TableRequests {
     return Tensors.inputs(inputs, fitted);
   }
 
+  /** Returns a bound on the memory that {@link #toInputs} takes. Does not validate the request. */
+  public long copiedBytes(List<Tensor> given) {
+    long bytes = 0;
+    for (Tensor tensor : given) {
+      long size = tensor.data().remaining();
+      // A small letter can be longer than its capital.
+      bytes +=
+          tensor.datatype() == Datatype.BYTES
+              ? 2 * size
+              : size / tensor.datatype().elementBytes() * Long.BYTES;
+    }
+    return schema.matrix() && given.size() == 1 && given.get(0).datatype() == Datatype.FP64
+        ? 0
+        : bytes;
+  }
+
   private boolean isWholeTable(Tensor only) throws InferenceException {
     int width = schema.columns().size();
     if (schema.matrix() && !hasWidth(only, width)) {
@@ -181,7 +197,7 @@ public final class TableRequests {
   }
 
   private static double real(TableColumn column, Number value, int row) throws InferenceException {
-    double real = value instanceof Float narrow ? column.widen(narrow) : value.doubleValue();
+    double real = value instanceof Float narrow ? column.widen(narrow, row) : value.doubleValue();
     column.checkNumber(real, row);
     return real;
   }
@@ -198,16 +214,17 @@ public final class TableRequests {
   private static long roundedId(TableColumn column, Number value, int row)
       throws InferenceException {
     double real = value.doubleValue();
-    double gap = value instanceof Float narrow ? Math.ulp(narrow) : Math.ulp(real);
+
     long id = value.longValue();
     List<Long> near =
-        column.ids().subSet((long) (real - gap), true, (long) (real + gap), true).stream()
-            .limit(2)
-            .toList();
-    if (real != (double) id || (gap > 1 && near.size() > 1)) {
+        TableColumn.roundingAlike(
+            column.ids(),
+            id,
+            known -> (value instanceof Float ? known.floatValue() : known.doubleValue()) == real);
+    if (real != (double) id || near.size() > 1) {
       throw column.refusal(row, value + " does not tell which id is meant; send it as INT64");
     }
-    return gap > 1 && !near.isEmpty() ? near.get(0) : id;
+    return near.isEmpty() ? id : near.get(0);
   }
 
   private static InferenceException invalid(String message) {

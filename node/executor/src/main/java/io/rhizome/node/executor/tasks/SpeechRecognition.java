@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.sound.Recording;
 import io.rhizome.node.executor.steps.Ffmpeg;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -53,6 +55,7 @@ final class SpeechRecognition implements ModelTask {
   private final TensorSpec input;
   private final int output;
   private final int rate;
+  private final long frameSamples;
   private final boolean normalised;
   private final CtcVocabulary vocabulary;
 
@@ -74,8 +77,21 @@ final class SpeechRecognition implements ModelTask {
     this.input = manifest.inputs().get(0);
     this.output = FloatTensors.find(manifest.outputs(), LOGITS, 3);
     this.rate = sound.rate();
+    this.frameSamples = frameSamples(files.config());
     this.normalised = sound.normalised();
     this.vocabulary = new CtcVocabulary(files);
+  }
+
+  /** Returns the samples that the convolutions need for one frame: 400 for wav2vec2. */
+  private static long frameSamples(ModelConfig config) {
+    JsonNode kernels = config.json().path("conv_kernel");
+    long samples = 1;
+    for (int i = kernels.size() - 1; i >= 0; i--) {
+      samples =
+          (samples - 1) * config.json().path("conv_stride").path(i).asInt(1)
+              + kernels.path(i).asInt(1);
+    }
+    return samples;
   }
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
@@ -133,7 +149,10 @@ final class SpeechRecognition implements ModelTask {
         texts.length,
         i -> {
           Tensor sound = FloatTensors.ofRows(input.name(), List.of(recordings.get(i)));
-          texts[i] = transcribe(model.run(List.of(sound)).get(output));
+          texts[i] =
+              recordings.get(i).length < frameSamples
+                  ? ""
+                  : transcribe(model.run(List.of(sound)).get(output));
         });
     return List.of(
         ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.length), List.of(texts)));

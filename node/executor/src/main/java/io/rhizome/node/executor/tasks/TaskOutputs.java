@@ -6,7 +6,7 @@ package io.rhizome.node.executor.tasks;
  * format.
  */
 public final class TaskOutputs {
-  /** FP32 [batch, size]: the vector of each text. */
+  /** FP32 [batch, size]: the vector of each text or image. */
   public static final String EMBEDDING = "embedding";
 
   /**
@@ -25,6 +25,9 @@ public final class TaskOutputs {
 
   /** BYTES [batch]: the transcript of each recording. */
   public static final String TEXT = "text";
+
+  /** The parameter that tells how a ranker makes a score of a logit: Identity, Sigmoid or Tanh. */
+  public static final String ACTIVATION = "activation";
 
   private TaskOutputs() {}
 }

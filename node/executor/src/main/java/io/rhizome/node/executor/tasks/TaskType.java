@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -77,6 +78,14 @@ public enum TaskType {
       ImageProcessor.FILES,
       ObjectDetection::describe,
       ObjectDetection::load),
+
+  /** Embeds an image as a vector. */
+  IMAGE_FEATURE_EXTRACTION(
+      "image-feature-extraction",
+      ImageEmbedding::isEncoder,
+      ImageProcessor.FILES,
+      ImageEmbedding::describe,
+      ImageEmbedding::new),
 
   /** Transcribes a recording. */
   SPEECH_RECOGNITION(
@@ -188,6 +197,13 @@ public enum TaskType {
   public TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     return describer.describe(files, inputs, outputs);
+  }
+
+  /** Returns the manifest's parameters for nodes that lack the model's files. */
+  public Map<String, String> parameters(TaskFiles files) throws IOException {
+    return this == TEXT_RANKING
+        ? Map.of(TaskOutputs.ACTIVATION, TextRanking.activationName(files))
+        : Map.of();
   }
 
   /** Returns the notes and warnings that a push prints for a model that fits the task. */

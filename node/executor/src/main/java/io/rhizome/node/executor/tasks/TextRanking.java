@@ -56,7 +56,7 @@ final class TextRanking implements ModelTask {
   }
 
   /** Reads the function that makes a score of a logit. It has had three places. */
-  private static DoubleUnaryOperator activation(TaskFiles files) throws IOException {
+  static String activationName(TaskFiles files) throws IOException {
     ModelSettings config = files.config().settings();
     ModelSettings settings =
         SentenceSettings.of(files)
@@ -68,7 +68,11 @@ final class TextRanking implements ModelTask {
     if (!List.of("Sigmoid", "Identity", "Tanh").contains(name)) {
       settings.refuse(key, "supported are PyTorch's Sigmoid, Identity and Tanh");
     }
-    return switch (name) {
+    return name;
+  }
+
+  private static DoubleUnaryOperator activation(TaskFiles files) throws IOException {
+    return switch (activationName(files)) {
       case "Identity" -> logit -> logit;
       case "Tanh" -> Math::tanh;
       default -> logit -> 1 / (1 + Math.exp(-logit));

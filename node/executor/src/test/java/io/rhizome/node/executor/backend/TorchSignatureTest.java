@@ -57,11 +57,11 @@ class TorchSignatureTest {
   @Test
   void readsTheNamesOfTheRootModule() throws Exception {
     assertThat(TorchSignature.read(RESOURCES.resolve("pair.pt")))
-        .isEqualTo(new TorchSignature(List.of("a", "b"), List.of()));
+        .isEqualTo(new TorchSignature(List.of("a", "b"), List.of(), false));
     assertThat(TorchSignature.read(write(SOURCE.getBytes(UTF_8))))
         .isEqualTo(
             new TorchSignature(
-                List.of("price", "discount", "tax", "note"), List.of("net", "gross")));
+                List.of("price", "discount", "tax", "note"), List.of("net", "gross"), false));
   }
 
   @ParameterizedTest
@@ -95,8 +95,22 @@ class TorchSignatureTest {
       String first, String second, String declared, int position) throws Exception {
     Manifest manifest = manifest("pytorch", "bill.pt", specs(declared), specs("y"));
 
-    assertThat(new TorchSignature(List.of(first, second), List.of()).bindInputs(manifest.inputs()))
+    assertThat(
+            new TorchSignature(List.of(first, second), List.of(), false)
+                .bindInputs(manifest.inputs()))
         .containsExactly(position, 1 - position);
+  }
+
+  @Test
+  void takesADictionaryAndGivesTheOutputThatTritonsNameNumbers() throws Exception {
+    String source =
+        SOURCE
+            .replaceFirst("price: Tensor,\\s+discount: Tensor", "x: Dict[str, Tensor]")
+            .replace("torch.sub(price, discount), price", "x[\"a\"], x[\"b\"]");
+
+    assertThat(run(source, "b a", 5, 7, "OUTPUT__1"))
+        .extracting(output -> floats(output)[0])
+        .containsExactly(5f);
   }
 
   @Test
@@ -115,7 +129,12 @@ class TorchSignatureTest {
   }
 
   private List<Tensor> run(String inputs, float a, float b, String outputs) throws Exception {
-    write(SOURCE.getBytes(UTF_8));
+    return run(SOURCE, inputs, a, b, outputs);
+  }
+
+  private List<Tensor> run(String source, String inputs, float a, float b, String outputs)
+      throws Exception {
+    write(source.getBytes(UTF_8));
     Manifest manifest = manifest("pytorch", "bill.pt", specs(inputs), specs(outputs));
     TorchBackend backend = new TorchBackend();
     backend.start();

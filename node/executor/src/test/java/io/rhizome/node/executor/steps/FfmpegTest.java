@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rhizome.node.executor.InferenceException.Code;
-import io.rhizome.node.executor.tasks.Recording;
+import io.rhizome.node.executor.sound.Recording;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +45,8 @@ class FfmpegTest {
     "a.mp4, -ar 48000 -movflags frag_keyframe+empty_moov",
     "a.mp4, -f lavfi -i color=s=64x64:d=1 -ar 44100 -c:v mpeg4",
     "a.aac, -ar 44100",
+    "a.wav, -ar 8000 -c:a pcm_mulaw",
+    "a.wav, -ar 16000 -c:a adpcm_ima_wav",
     "a.opus, -ar 48000",
     "a.flac, -ar 96000",
     "a.webm, -ar 48000 -live 1"

@@ -107,6 +107,23 @@ class TableRequestsTest {
         .containsExactly(tensor("id:INT64[1,1]", 2 * id));
     assertThatThrownBy(() -> ids.toInputs(List.of(tensor("id:FP64[1]", id))))
         .hasMessageContaining("send it as INT64");
+    long unseen = (long) Math.nextUp((double) (2 * id));
+    assertThat(ids.toInputs(List.of(tensor("id:FP64[1]", unseen))))
+        .containsExactly(tensor("id:INT64[1,1]", unseen));
+  }
+
+  @Test
+  void refusesAnFp32ThatTwoCategoriesShare() {
+    TableRequests close =
+        requests(true, "X:FP64[-1,1]", numbers("article", 400638133.0, 400638134.0));
+    assertThatThrownBy(() -> close.toInputs(List.of(tensor("X:FP32[1,1]", 400638133))))
+        .hasMessageContaining("send it as FP64");
+  }
+
+  @Test
+  void tellsTheMemoryOfAWidenedCopy() {
+    assertThat(MATRIX.copiedBytes(List.of(tensor("X:INT8[5,2]")))).isEqualTo(80);
+    assertThat(MATRIX.copiedBytes(List.of(tensor("X:FP64[5,2]")))).isZero();
   }
 
   @Test

@@ -3,11 +3,11 @@ package io.rhizome.node.executor.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.offset;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.sound.RecordingTest;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
@@ -17,8 +17,10 @@ import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -161,19 +163,39 @@ class MediaTasksTest {
   }
 
   @Test
-  void keepsATonesPitchAtAnotherRate() {
-    float[] tone = new float[44_100];
-    for (int i = 0; i < tone.length; i++) {
-      tone[i] = (float) Math.sin(2 * Math.PI * 440 * i / 44_100);
-    }
+  void embedsAnImageThatIsSentAsAFileOrInBase64() throws Exception {
+    write("config.json", "{\"architectures\":[\"ViTModel\"],\"model_type\":\"vit\"}");
+    write("preprocessor_config.json", PROCESSOR.formatted("{\"height\":4,\"width\":6}"));
+    ModelCalls model =
+        expecting(
+            List.of(1L, 3L, 4L, 6L),
+            List.of(floats("last_hidden_state", List.of(1L, 2L, 2L), 1, 2, 3, 4)));
+    ModelTask task = load(IMAGES, "last_hidden_state:FP32[-1,2,2]");
+    byte[] url =
+        ("data:image/png;base64," + Base64.getEncoder().encodeToString(photo()))
+            .getBytes(StandardCharsets.UTF_8);
 
-    float[] resampled = Resampler.resample(tone, 44_100, 16_000);
-
-    assertThat(resampled).hasSize(16_000);
-    for (int i = 100; i < resampled.length - 100; i++) {
-      assertThat(resampled[i])
-          .isCloseTo((float) Math.sin(2 * Math.PI * 440 * i / 16_000), offset(0.002f));
+    for (byte[] image : List.of(photo(), Base64.getMimeEncoder().encode(photo()), url)) {
+      assertThat(task.run(List.of(element("image", image)), model))
+          .containsExactly(floats("embedding", List.of(1L, 2L), 1, 2));
     }
+  }
+
+  @Test
+  void hearsNothingInARecordingThatIsShorterThanOneFrame() throws Exception {
+    write(
+        "config.json",
+        "{\"architectures\":[\"Wav2Vec2ForCTC\"],\"conv_kernel\":[10,3],\"conv_stride\":[5,2]}");
+    write("preprocessor_config.json", "{}");
+    write("vocab.json", "{\"<pad>\":0,\"A\":1}");
+    Tensor audio =
+        ByteStrings.tensor("audio", List.of(2L), List.of(wav(16_000, 19), wav(16_000, 20)));
+
+    List<Tensor> answer =
+        load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,2]")
+            .run(List.of(audio), MediaTasksTest::hearALetterInEverySecondSample);
+
+    assertThat(ByteStrings.texts(answer.get(0))).containsExactly("", "A".repeat(10));
   }
 
   /** Returns a model that checks the shape of its input, and answers with these outputs. */

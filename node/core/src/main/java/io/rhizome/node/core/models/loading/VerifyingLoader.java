@@ -61,6 +61,15 @@ public final class VerifyingLoader {
     }
   }
 
+  /** Fails before an upload if this machine lacks the model's engine. */
+  public void requireEngine(SignedManifest manifest) throws ModelException {
+    try {
+      executor.requireEngine(manifest.manifest().engine());
+    } catch (InferenceException e) {
+      throw failure("loading " + manifest, e);
+    }
+  }
+
   void load(SignedManifest manifest, Device device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     if (!manifest.trustedBy(signers)) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.executor.tasks;
+package io.rhizome.node.executor.sound;
 
 import io.rhizome.node.executor.steps.Ffmpeg;
 import io.rhizome.node.executor.steps.MediaFormat;
@@ -7,6 +7,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import javax.sound.sampled.AudioFormat;
 import javax.sound.sampled.AudioInputStream;
 import javax.sound.sampled.AudioSystem;
@@ -22,6 +24,11 @@ public final class Recording {
   /** Some programs scale float samples like integers. No sound is louder than those of 32 bits. */
   private static final float MAX_FLOAT_SAMPLE = 1L << 31;
 
+  /** The formats in a WAV file that need ffmpeg: two of ADPCM, GSM, G.726, MP3 and G.722. */
+  private static final List<Integer> WAV_CODECS = List.of(0x2, 0x11, 0x31, 0x45, 0x55, 0x28f);
+
+  private static final int WAV_HEAD_BYTES = 4096;
+
   private Recording() {}
 
   /**
@@ -31,13 +38,23 @@ public final class Recording {
    * @param maxSeconds the maximum duration
    * @throws IllegalArgumentException if the file is invalid, unsupported or too long
    */
-  public static float[] read(ByteBuffer file, int rate, int maxSeconds) {
+  public static float[] read(ByteBuffer sent, int rate, int maxSeconds) {
+    ByteBuffer file = MediaFormat.withoutBase64(sent);
     // Java's readers would also accept MIDI and could synthesize hours of audio.
     MediaFormat format =
         MediaFormat.of(file).filter(found -> !found.isImage()).orElseThrow(() -> unknown(null));
-    return format.demuxer().isPresent()
+    return format.demuxer().isPresent() || (format == MediaFormat.WAV && hasCodec(file))
         ? readCompressed(file, format, rate, maxSeconds)
         : readPlain(file, rate, maxSeconds);
+  }
+
+  private static boolean hasCodec(ByteBuffer wav) {
+    ByteBuffer head = wav.slice(wav.position(), Math.min(wav.remaining(), WAV_HEAD_BYTES));
+    int chunk = StandardCharsets.ISO_8859_1.decode(head).toString().indexOf("fmt ");
+    int tag = chunk + 2 * Integer.BYTES;
+    return chunk >= 0
+        && tag + Short.BYTES <= head.limit()
+        && WAV_CODECS.contains((int) head.order(ByteOrder.LITTLE_ENDIAN).getShort(tag));
   }
 
   private static float[] readCompressed(
@@ -47,7 +64,7 @@ public final class Recording {
     // By default, ffmpeg mixes channels to more than their average.
     String options = "-map 0:a:0 -ac 1 -rematrix_maxval 1 -ar " + rate + " -f f32le";
     // Without the limit on pixels, ffmpeg decodes a file's video and cover to describe them.
-    String input = "-max_pixels 1 -f " + format.demuxer().orElseThrow();
+    String input = "-max_pixels 1 -f " + format.demuxer().orElse("wav");
     int bytes;
     try {
       bytes = Ffmpeg.INSTALLED.convert(file, input, options, data);
@@ -72,7 +89,7 @@ public final class Recording {
     byte[] bytes = new byte[file.remaining()];
     file.duplicate().get(bytes);
     try (AudioInputStream sound =
-        AudioSystem.getAudioInputStream(new ByteArrayInputStream(bytes))) {
+        expand(AudioSystem.getAudioInputStream(new ByteArrayInputStream(bytes)))) {
       AudioFormat format = sound.getFormat();
       requireReadable(format);
       ByteBuffer data = ByteBuffer.wrap(sound.readAllBytes());
@@ -92,6 +109,19 @@ public final class Recording {
     } catch (IOException e) {
       throw new IllegalArgumentException("a damaged recording: " + e.getMessage(), e);
     }
+  }
+
+  /** Expands the logarithmic samples of telephones (G.711) to 16 bits. */
+  private static AudioInputStream expand(AudioInputStream sound) {
+    AudioFormat format = sound.getFormat();
+    boolean logarithmic =
+        List.of(AudioFormat.Encoding.ULAW, AudioFormat.Encoding.ALAW)
+            .contains(format.getEncoding());
+    return logarithmic
+            && format.getSampleSizeInBits() == Byte.SIZE
+            && format.getFrameSize() == format.getChannels()
+        ? AudioSystem.getAudioInputStream(AudioFormat.Encoding.PCM_SIGNED, sound)
+        : sound;
   }
 
   private static IllegalArgumentException unknown(@Nullable Exception cause) {

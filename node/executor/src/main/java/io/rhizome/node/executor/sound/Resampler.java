@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.executor.tasks;
+package io.rhizome.node.executor.sound;
 
 import java.math.BigInteger;
 

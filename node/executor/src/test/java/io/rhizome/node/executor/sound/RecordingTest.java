@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.executor.tasks;
+package io.rhizome.node.executor.sound;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.offset;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -16,9 +17,11 @@ import javax.sound.sampled.AudioInputStream;
 import javax.sound.sampled.AudioSystem;
 import org.junit.jupiter.api.Test;
 
-class RecordingTest {
-  static final int PCM = 1;
+public class RecordingTest {
+  public static final int PCM = 1;
   private static final int FLOAT = 3;
+  private static final int A_LAW = 6;
+  private static final int MU_LAW = 7;
 
   @Test
   void readsAFileThatWasWrittenWithoutKnowingItsLength() {
@@ -96,12 +99,35 @@ class RecordingTest {
     assertThatThrownBy(() -> read(file)).hasMessageMatching("sound as .*NaN Hz.*");
   }
 
+  @Test
+  void keepsATonesPitchAtAnotherRate() {
+    float[] tone = new float[44_100];
+    for (int i = 0; i < tone.length; i++) {
+      tone[i] = (float) Math.sin(2 * Math.PI * 440 * i / 44_100);
+    }
+
+    float[] resampled = Resampler.resample(tone, 44_100, 16_000);
+
+    assertThat(resampled).hasSize(16_000);
+    for (int i = 100; i < resampled.length - 100; i++) {
+      assertThat(resampled[i])
+          .isCloseTo((float) Math.sin(2 * Math.PI * 440 * i / 16_000), offset(0.002f));
+    }
+  }
+
+  @Test
+  void readsBothLawsOfTelephones() {
+    assertThat(read(wav(MU_LAW, 1, 8_000, 8, 2).put(45, (byte) 0xff)))
+        .containsExactly(-32_124 / 32_768f, 0);
+    assertThat(read(wav(A_LAW, 1, 8_000, 8, 1))).containsExactly(-5_504 / 32_768f);
+  }
+
   private static float[] read(ByteBuffer file) {
     return Recording.read(file, 8_000, 60);
   }
 
   /** Returns a WAV file whose data is {@code bytes} zeros. */
-  static ByteBuffer wav(int encoding, int channels, int rate, int bits, int bytes) {
+  public static ByteBuffer wav(int encoding, int channels, int rate, int bits, int bytes) {
     int frame = channels * bits / 8;
     return ByteBuffer.allocate(44 + bytes)
         .order(ByteOrder.LITTLE_ENDIAN)
