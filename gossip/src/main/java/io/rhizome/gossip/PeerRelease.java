@@ -8,14 +8,20 @@ package io.rhizome.gossip;
 public enum PeerRelease {
   /** Releases 0.1 to 0.4. Such a member is heard in gossip, so that operators can be told of it. */
   BEFORE_0_5,
-  SINCE_0_5;
+  /** Release 0.5, or a far member, of which the directory tells no more. */
+  SINCE_0_5,
+  SINCE_0_6;
 
-  /** The newest gossip protocol of release 0.5, and of this one. */
-  public static final int PROTOCOL = 4;
+  /** The newest gossip protocol of this release. Its packets are those of release 0.5. */
+  public static final int PROTOCOL = 5;
+
+  private static final int PROTOCOL_OF_0_5 = 4;
 
   /** Returns the release of a member from the newest protocol in its alive record. */
   public static PeerRelease ofProtocol(int protocolMax) {
-    return protocolMax < PROTOCOL ? BEFORE_0_5 : SINCE_0_5;
+    return protocolMax < PROTOCOL_OF_0_5
+        ? BEFORE_0_5
+        : protocolMax < PROTOCOL ? SINCE_0_5 : SINCE_0_6;
   }
 
   /** True if the member may run beside this release. */
@@ -31,5 +37,10 @@ public enum PeerRelease {
   /** True if it verifies who signed policy, as each voter of a protected mesh must. */
   public boolean verifiesPolicy() {
     return this != BEFORE_0_5;
+  }
+
+  /** True if it applies a converted table's rules, and embeds images. */
+  public boolean runsNewConversions() {
+    return this == SINCE_0_6;
   }
 }

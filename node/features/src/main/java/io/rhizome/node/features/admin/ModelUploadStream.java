@@ -19,7 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
   private static final Logger log = LoggerFactory.getLogger(ModelUploadStream.class);
 
   private final Models models;
-  private final UnaryOperator<PushModelResponse> addWarnings;
+  private final BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings;
   private final ServerCallStreamObserver<PushModelResponse> observer;
   private final List<BlobWriter> staged = new ArrayList<>();
   private @Nullable SignedManifest manifest;
@@ -41,7 +41,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
 
   ModelUploadStream(
       Models models,
-      UnaryOperator<PushModelResponse> addWarnings,
+      BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings,
       ServerCallStreamObserver<PushModelResponse> observer) {
     this.addWarnings = addWarnings;
     this.models = models;
@@ -127,7 +127,8 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
         models.importModel(pushed, staged),
         done -> {
           observer.onNext(
-              addWarnings.apply(accepted.toBuilder().addAllWarnings(deletions()).build()));
+              addWarnings.apply(
+                  accepted.toBuilder().addAllWarnings(deletions()).build(), pushed.manifest()));
           observer.onCompleted();
         },
         this::fail);

@@ -76,7 +76,11 @@ public final class ModelsFeature implements Feature {
     return Stream.of(
             models.lost().problem().stream(),
             GpuWatch.problem(models.gpuFallbacks()).stream(),
-            conversions.problems(models.manifests()).stream())
+            conversions
+                .problems(
+                    models.manifests(),
+                    model -> models.ready(model.name(), model.version()).isPresent())
+                .stream())
         .flatMap(problems -> problems)
         .toList();
   }

@@ -13,12 +13,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +48,7 @@ final class OutdatedConversions {
 
   private final Directories directories;
   private final Executor blocking;
-  private final Map<Digest, CompletableFuture<Boolean>> verdicts = new HashMap<>();
+  private final Map<Digest, CompletableFuture<Optional<Boolean>>> verdicts = new HashMap<>();
 
   OutdatedConversions(Directories directories, Executor blocking) {
     this.directories = directories;
@@ -50,19 +56,21 @@ final class OutdatedConversions {
   }
 
   /**
-   * Returns a problem for each model whose newest version is outdated. A file is read once, in the
-   * background.
+   * Returns a problem for each model that is outdated. An old version counts until a newer one has
+   * been pushed and it is unloaded. A file is read once, in the background.
    */
-  synchronized List<Problem> problems(List<SignedManifest> stored) {
+  synchronized List<Problem> problems(List<SignedManifest> stored, Predicate<Manifest> isLoaded) {
     List<SignedManifest> suspects =
         stored.stream()
             .filter(model -> isSuspect(model.manifest()))
             .filter(
                 model ->
-                    stored.stream()
-                        .noneMatch(other -> replaces(other.manifest(), model.manifest())))
+                    isLoaded.test(model.manifest())
+                        || stored.stream()
+                            .noneMatch(other -> replaces(other.manifest(), model.manifest())))
             .toList();
     verdicts.keySet().retainAll(suspects.stream().map(SignedManifest::id).toList());
+    verdicts.values().removeIf(verdict -> verdict.isDone() && verdict.join().isEmpty());
     return suspects.stream()
         .filter(
             model ->
@@ -70,8 +78,18 @@ final class OutdatedConversions {
                     .computeIfAbsent(
                         model.id(),
                         id -> CompletableFuture.supplyAsync(() -> wasConverted(model), blocking))
-                    .getNow(false))
-        .map(model -> problem(model.manifest()))
+                    .getNow(Optional.empty())
+                    .orElse(false))
+        .map(SignedManifest::manifest)
+        .collect(
+            Collectors.toMap(
+                Manifest::name,
+                model -> model,
+                BinaryOperator.maxBy(Comparator.comparingLong(Manifest::version)),
+                TreeMap::new))
+        .values()
+        .stream()
+        .map(OutdatedConversions::problem)
         .toList();
   }
 
@@ -85,12 +103,13 @@ final class OutdatedConversions {
     return other.name().equals(model.name()) && other.version() > model.version();
   }
 
-  private boolean wasConverted(SignedManifest model) {
+  /** Returns empty if the file cannot be read now. */
+  private Optional<Boolean> wasConverted(SignedManifest model) {
     try (InputStream file = Files.newInputStream(directories.of(model).resolve("model.onnx"))) {
-      return Arrays.equals(file.readNBytes(START.length), START);
+      return Optional.of(Arrays.equals(file.readNBytes(START.length), START));
     } catch (IOException e) {
-      log.warn("cannot tell whether release 0.5 converted {}: {}", model, e.toString());
-      return false;
+      log.debug("cannot tell whether release 0.5 converted {}: {}", model, e.toString());
+      return Optional.empty();
     }
   }
 
@@ -100,7 +119,7 @@ final class OutdatedConversions {
         "",
         "release 0.5 converted model %s version %d, so it may answer otherwise than its original for long numbers, missing values and some capitals"
             .formatted(model.name(), model.version()),
-        "once all nodes are upgraded, convert its file again: `rhizome model push FILE --name %s --trust-code`"
+        "once all nodes are upgraded, convert its file again: `rhizome model push FILE --name %s --trust-code`; then move its requests to the new version, and unload this one"
             .formatted(model.name()));
   }
 }

@@ -40,7 +40,8 @@ class OutdatedConversionsTest {
   private List<Problem> problems(String producer, SignedManifest... stored) throws IOException {
     Files.writeString(
         folder.resolve("model.onnx"), "\010\010\022" + (char) producer.length() + producer);
-    return new OutdatedConversions(model -> folder, Runnable::run).problems(List.of(stored));
+    return new OutdatedConversions(model -> folder, Runnable::run)
+        .problems(List.of(stored), model -> false);
   }
 
   @Test
@@ -58,5 +59,17 @@ class OutdatedConversionsTest {
   @Test
   void ignoresAUsersOwnOnnxFile() throws IOException {
     assertThat(problems("skl2onnx", model(1, "model.onnx"))).isEmpty();
+  }
+
+  @Test
+  void namesALoadedVersionBesideANewerOneOnceItsFileCanBeRead() throws IOException {
+    OutdatedConversions conversions = new OutdatedConversions(model -> folder, Runnable::run);
+    List<SignedManifest> stored =
+        List.of(model(1, "model.onnx"), model(2, "model.onnx", TableSchema.FILE));
+    assertThat(conversions.problems(stored, model -> true)).isEmpty();
+
+    Files.writeString(folder.resolve("model.onnx"), "\010\010\022\007rhizome");
+
+    assertThat(conversions.problems(stored, model -> true)).hasSize(1);
   }
 }
