@@ -18,6 +18,7 @@ import onnxruntime
 import xgboost
 from job import TOLERANCE, Job
 from sklearn import calibration, compose, datasets, ensemble, feature_selection, impute, linear_model, preprocessing
+from sklearn.neighbors import KNeighborsClassifier
 from sklearn.pipeline import make_pipeline
 
 NUMBERS, PROGRESS = datasets.load_diabetes(return_X_y=True, as_frame=True, scaled=False)
@@ -93,6 +94,11 @@ class TablesTest(unittest.TestCase):
         trees = xgboost.XGBRegressor(n_estimators=9, n_jobs=1)
         self.check(compose.TransformedTargetRegressor(trees, func=numpy.log1p, inverse_func=numpy.expm1))
         self.check(compose.TransformedTargetRegressor(trees, transformer=preprocessing.StandardScaler()))
+
+    def test_neighbours_with_a_few_ties_are_those_of_the_original(self) -> None:
+        for count in (1, 3, 5, 7, 10, 15):
+            with self.subTest(count):
+                self.check(KNeighborsClassifier(count), *datasets.load_iris(return_X_y=True))
 
     def test_classifiers_vote(self) -> None:
         voters = [("deep", forest()), ("flat", forest().set_params(max_depth=2))]

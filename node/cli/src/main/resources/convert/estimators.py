@@ -29,6 +29,8 @@ from originals import Original
 NUMPY_TYPES = {FLOAT: numpy.float32, INT64: numpy.int64, STRING: object}
 # Tells a node what the columns take; see TableSchema.java.
 SCHEMA_FILE = "rhizome-table.json"
+# A job warns of unknown categories in the columns that have at most this many.
+MAX_LISTED_TEXTS = 1000
 
 
 def convert_pickle(job: Job) -> None:
@@ -197,6 +199,7 @@ class Conversion:
 
 def describe(column: Column, domain: refusals.Domain) -> dict[str, Any]:
     known = column.categories + column.marks if column.categories else []
+    is_listed = not domain.takes_unknown or len(known) <= MAX_LISTED_TEXTS
     return {
         "name": column.name,
         "takesMissing": domain.takes_missing and not column.vocabulary,
@@ -206,7 +209,7 @@ def describe(column: Column, domain: refusals.Domain) -> dict[str, Any]:
         "lowest": table_cases.as_json(domain.lowest),
         "highest": table_cases.as_json(domain.highest),
         "poles": domain.poles,
-        "texts": [str(value) for value in known if column.holds_text and not domain.takes_unknown],
+        "texts": [str(value) for value in known if column.holds_text and is_listed],
         "ids": known if column.holds_long_ids else [],
         "numbers": [] if column.holds_long_ids else [float(value) for value in known if not isinstance(value, str)],
     }

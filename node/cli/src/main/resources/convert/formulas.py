@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Translates the estimators of scikit-learn that are a formula of numbers, in 64 bits."""
 
+import graphlib
 import itertools
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -11,6 +12,7 @@ import steps
 from columns import dense, kind_of
 from graphs import DOUBLE, FLOAT, INT64, Block, Graph
 
+MAX_TIED_SHARE = 0.02
 MAX_TRIED_POINTS = 200
 ACTIVATIONS = {"logistic": "Sigmoid"} | {name.lower(): name for name in ("Identity", "Relu", "Tanh", "Softmax", "Exp")}
 
@@ -130,7 +132,11 @@ def of_neighbours(graph: Graph, model: Any, features: Block) -> Scores | None:
     points = dense(model._fit_X).astype(float)
     classifies = hasattr(model, "classes_")
     known = numpy.eye(len(model.classes_))[model._y] if classifies else numpy.reshape(model._y, (len(points), -1))
-    graph.depends_on_ties |= depends_on_ties(model, points, known)
+    order = order_for_ties(model, points, known)
+    if order is None:
+        graph.depends_on_ties = True
+    else:
+        points, known = points[order], known[order]
     # The fast formula rounds too much to tell near neighbours apart, so it only finds candidates.
     count = min(len(points), 2 * model.n_neighbors + 8)
     candidates = smallest(graph, squared_distances(graph, features.name, points), count)
@@ -156,14 +162,30 @@ def smallest(graph: Graph, values: str, count: int) -> str:
     return graph.apply("TopK", values, graph.constant([count], numpy.int64), largest=0, output=1)
 
 
-def depends_on_ties(model: Any, points: Any, targets: Any) -> bool:
-    """Of rows at one distance, a node takes the first ones, and scikit-learn those that its search meets first."""
+def order_for_ties(model: Any, points: Any, targets: Any) -> list[int] | None:
+    """Of rows at one distance, a node takes the first ones, and scikit-learn those that its search meets first.
+
+    Returns an order in which both agree for the training rows. If ties often matter, it would not hold for other rows.
+    """
     tried = slice(None, None, 1 + len(points) // MAX_TRIED_POINTS)
+    earlier: dict[int, set[int]] = {index: set() for index in range(len(points))}
+    differing = 0
     for point, chosen in zip(points[tried], model.kneighbors(model._fit_X[tried], return_distance=False), strict=True):
-        first = numpy.argsort(((points - point) ** 2).sum(axis=1), kind="stable")[: model.n_neighbors]
+        squares = ((points - point) ** 2).sum(axis=1)
+        first = numpy.argsort(squares, kind="stable")[: model.n_neighbors]
+        tied = numpy.flatnonzero(squares == squares[first[-1]])
         if not numpy.allclose(targets[first].sum(axis=0), targets[chosen].sum(axis=0)):
-            return True
-    return False
+            differing += 1
+            if differing > MAX_TIED_SHARE * len(points[tried]) or not set(first) ^ set(chosen) <= set(tied):
+                return None
+        if not numpy.allclose(targets[tied], targets[tied[0]]):
+            taken = set(tied) & set(chosen)
+            for index in set(tied) - taken:
+                earlier[index] |= taken
+    try:
+        return list(graphlib.TopologicalSorter(earlier).static_order() if differing else earlier)
+    except graphlib.CycleError:
+        return None
 
 
 def of_support_vectors(graph: Graph, model: Any, features: Block) -> Scores | None:

@@ -21,13 +21,14 @@ def convert(job: Job) -> None:
     output = "logits" if model.num_classes else "embedding"
     network = Network(model, ["pixel_values"], lambda net, tensors: {output: net(tensors["pixel_values"])})
     size = settings["input_size"]
-    if model.num_classes and size[0] == 3 and settings["crop_mode"] in ("center", "squash"):
-        labels = read_labels(job, model)
+    if size[0] == 3 and settings["crop_mode"] in ("center", "squash"):
+        labels = read_labels(job, model) if model.num_classes else []
         describe_task(job, settings, labels)
         transform = timm.data.create_transform(**settings)
         for sample, file, image in samples.read_images(job):
-            classes = to_classes(network.answer({"pixel_values": transform(image)[None]})[output], labels)
-            job.add_case({"image": [file]}, classes, IMAGE_TOLERANCE, sample)
+            answer = network.answer({"pixel_values": transform(image)[None]})[output]
+            expected = to_classes(answer, labels) if labels else {output: answer.numpy()}
+            job.add_case({"image": [file]}, expected, IMAGE_TOLERANCE, sample)
     torch.manual_seed(1)
     for rows in (1, 3):
         network.record(job, {"pixel_values": torch.randn(rows, *size)})
@@ -65,6 +66,5 @@ def describe_task(job: Job, settings: dict[str, Any], labels: list[str]) -> None
         "image_std": settings["std"],
     }
     job.write_json("preprocessor_config.json", processor)
-    job.write_json(
-        "config.json", {"architectures": ["TimmForImageClassification"], "id2label": dict(enumerate(labels))}
-    )
+    architecture = "TimmForImageClassification" if labels else "TimmModel"
+    job.write_json("config.json", {"architectures": [architecture], "id2label": dict(enumerate(labels))})

@@ -69,6 +69,8 @@ def load(job: Job) -> Any:
         raise UnsupportedError(f"the files lack {len(missing)} weights of {name}, such as '{missing[0]}'")
     if model.can_generate():
         raise UnsupportedError(f"{name} writes its answer token by token, which nodes do only for GGUF files")
+    if name in ("ViTModel", "DeiTModel") and any("pooler" in key for key in report["missing_keys"]):
+        model.pooler = None
     model.config.use_cache = False
     return model.eval()
 
@@ -194,6 +196,12 @@ def convert_images(job: Job, model: Any) -> None:
             pixels = processor(images=image, return_tensors="pt")
             classes = to_classes(network.answer(pixels)["logits"], labels_of(model), model.config.problem_type)
             job.add_case({"image": [file]}, classes, IMAGE_TOLERANCE, sample)
+    if type(model).__name__.endswith(("Model", "ModelWithProjection")):
+        for sample, file, image in samples.read_images(job):
+            outputs = network.answer(processor(images=image, return_tensors="pt"))
+            pooled = outputs.get("image_embeds", outputs.get("pooler_output"))
+            vector = next(iter(outputs.values()))[:, 0] if pooled is None else pooled
+            job.add_case({"image": [file]}, {"embedding": vector.flatten(1).numpy()}, IMAGE_TOLERANCE, sample)
     first = prepared[0]["pixel_values"]
     has_any_size = first.shape != prepared[1]["pixel_values"].shape
     # Small parts of the images save time, and the network must take their size too.

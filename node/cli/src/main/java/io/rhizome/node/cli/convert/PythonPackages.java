@@ -45,7 +45,7 @@ enum PythonPackages {
     }
     String own = pinned.replaceFirst("scikit-learn==\\S+", "scikit-learn==" + scikitLearn);
     return isBefore(scikitLearn, 1, 4, 2)
-        ? own.replaceAll("(?m)^(onnx|pandas)==.*\n", "") + FOR_NUMPY_1
+        ? own.replaceAll("(?m)^(numpy|scipy|onnx|pandas)==.*\n", "") + FOR_NUMPY_1
         : own;
   }
 

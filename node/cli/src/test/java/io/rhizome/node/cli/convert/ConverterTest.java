@@ -172,8 +172,9 @@ class ConverterTest {
   void choosesPythonAndNumPyToFitAnOlderRelease() throws Exception {
     assertThat(PythonPackages.TABLES.requirements("1.4.1.post1"))
         .contains("numpy==1.")
-        .containsOnlyOnce("pandas==");
-    assertThat(PythonPackages.TABLES.requirements("1.10.0")).doesNotContain("numpy");
+        .containsOnlyOnce("pandas==")
+        .containsOnlyOnce("numpy==");
+    assertThat(PythonPackages.TABLES.requirements("1.10.0")).contains("numpy==2.", "scipy==");
     assertThat(Stream.of("1.2.2", "1.5.1", "").map(PythonPackages::pythonVersions))
         .containsExactly(">=3.11,<3.12", ">=3.11,<3.13", ">=3.11,<3.14");
   }
