@@ -248,6 +248,7 @@ final class GuardTableIT {
                 CHAT_BODY.replaceFirst("}$", ",\"stream\":true}")),
             toEngine("/v1/completions", "", prompt),
             toEngine("/v1/embeddings", "", input),
+            toEngine("/embed", "", input.replace("input", "inputs")),
             toEngine("/v1/messages", "", echoed),
             toEngine("/v1/{path}", "", echoed),
             toEngine("/chat/completions", "", CHAT_BODY),

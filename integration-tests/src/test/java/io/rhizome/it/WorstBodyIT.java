@@ -504,6 +504,11 @@ final class WorstBodyIT {
         relayed("POST /v1/messages", CHAT, chat, "/messages/0/content"),
         relayed("POST /v1/completions", CHAT, prompt, "/prompt"),
         json("POST /v1/embeddings", EMBEDDER, input.formatted(EMBEDDER), "/input", "/unknown"),
+        json(
+            "POST /embed",
+            EMBEDDER,
+            input.formatted(EMBEDDER).replace("input", "inputs"),
+            "/inputs"),
         relayed("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
         new Route(
             "POST /v1/audio/transcriptions",

@@ -118,7 +118,8 @@ public final class SavedTable {
     return new SavedTable(file, first, 0);
   }
 
-  private static boolean isValue(String cell) {
+  /** Returns whether a cell is a number, a missing one, or a truth value. */
+  public static boolean isValue(String cell) {
     return SavedNumbers.isNumber(cell)
         || SavedNumbers.isMissing(cell)
         || cell.matches("(?i)true|false");

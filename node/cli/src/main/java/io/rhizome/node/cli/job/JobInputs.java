@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
+import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -30,18 +31,18 @@ public final class JobInputs {
       Supplier<ModelMetadataResponse> model,
       Consumer<String> warn)
       throws IOException {
-    return open(input, column, List::of, stdin, model, warn);
+    return open(input, column, () -> ModelColumns.named(List.of()), stdin, model, warn);
   }
 
   /**
    * Does the same for a model that may take several columns of a table as one matrix.
    *
-   * @param matrix supplies the names of those columns in order; none for all of the table
+   * @param matrix supplies what is known of those columns
    */
   static JobInput open(
       String input,
       String column,
-      Supplier<List<String>> matrix,
+      Supplier<ModelColumns> matrix,
       InputStream stdin,
       Supplier<ModelMetadataResponse> model,
       Consumer<String> warn)
@@ -71,15 +72,22 @@ public final class JobInputs {
       JobInputFile file,
       WholeRows rows,
       ModelMetadataResponse model,
-      Supplier<List<String>> matrix,
+      Supplier<ModelColumns> matrix,
       Consumer<String> warn)
       throws IOException {
-    if (model.getInputsCount() == 0 || JobTexts.textInput(model).isPresent()) {
+    ModelColumns columns = matrix.get();
+    List<String> names = columns.names();
+    boolean undeclared = model.getInputsCount() == 0;
+    if (undeclared
+        ? names.isEmpty() || model.getPlatform().equals(FileInputs.ENGINE_PLATFORM)
+        : JobTexts.textInput(model).isPresent()) {
       // This asks for --column.
       return JobTexts.of(file, TableRows.of(rows.file(), ""), model, warn);
     }
-    List<String> names = matrix.get();
-    RowInputs inputs = new RowInputs(rows.table(), model, names);
+
+    RowInputs inputs =
+        new RowInputs(
+            rows.table(), undeclared ? RowInputs.declare(model, names, rows) : model, columns);
     if (names.isEmpty() && inputs.hasMatrix()) {
       // A node of release 0.4 does not tell the names, even if the model has them.
       warn.accept(

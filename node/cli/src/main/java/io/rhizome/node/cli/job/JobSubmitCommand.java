@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -16,9 +17,9 @@ import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.protocol.OlderNodes;
+import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.protocol.inference.ModelParameter;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
@@ -32,6 +33,8 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -252,9 +255,9 @@ final class JobSubmitCommand implements Callable<Integer> {
     }
   }
 
-  private List<String> matrixColumns(NodeClient client) {
+  private ModelColumns matrixColumns(NodeClient client) {
     if (!columns.isEmpty()) {
-      return columns;
+      return ModelColumns.named(columns);
     }
     ModelConfigRequest request =
         ModelConfigRequest.newBuilder()
@@ -262,27 +265,42 @@ final class JobSubmitCommand implements Callable<Integer> {
             .setVersion(version == 0 ? "" : Long.toString(version))
             .build();
     try {
-      ModelParameter names =
+      ModelConfig config =
           client
               .inference()
               .withDeadlineAfter(METADATA_SECONDS, TimeUnit.SECONDS)
               .modelConfig(request)
-              .getConfig()
-              .getParametersMap()
-              .get(ServedModels.COLUMNS);
-      return names == null
-          ? List.of()
-          : List.of(Json.MAPPER.readValue(names.getStringValue(), String[].class));
+              .getConfig();
+      return new ModelColumns(
+          Json.MAPPER.readValue(
+              parameter(config, ServedModels.COLUMNS, "[]"), new TypeReference<List<String>>() {}),
+          categories(config));
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           "the model's parameter 'columns' is not a JSON list; pass --columns", e);
     } catch (StatusRuntimeException e) {
       // The model of an attached server has no configuration.
       if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
-        return List.of();
+        return ModelColumns.named(List.of());
       }
       throw e;
     }
+  }
+
+  private static Map<String, Set<String>> categories(ModelConfig config) {
+    try {
+      return Json.MAPPER.readValue(
+          parameter(config, ServedModels.CATEGORIES, "{}"),
+          new TypeReference<Map<String, Set<String>>>() {});
+    } catch (JsonProcessingException usersOwnParameter) {
+      return Map.of();
+    }
+  }
+
+  private static String parameter(ModelConfig config, String name, String otherwise) {
+    return config.containsParameters(name)
+        ? config.getParametersOrThrow(name).getStringValue()
+        : otherwise;
   }
 
   private ModelMetadataResponse metadata(NodeClient client) {

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -11,15 +12,22 @@ import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
 import io.rhizome.text.table.SavedNumbers;
 import io.rhizome.text.table.SavedTable;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** Makes the request for one row of a table: a column for each input, or several for one matrix. */
 final class RowInputs {
+  /** The parameter by which MLServer decodes a request and its inputs. */
+  private static final String CONTENT_TYPE = "content_type";
+
   private final SavedTable table;
   private final SavedNumbers numbers;
   private final Map<TensorMetadata, List<Integer>> columnsByInput = new LinkedHashMap<>();
@@ -27,12 +35,11 @@ final class RowInputs {
   /** One warning for each text column with a cell such as NA, which may be a category or none. */
   private final Map<Integer, String> warningsByColumn = new TreeMap<>();
 
-  /**
-   * Finds the columns of each input.
-   *
-   * @param names the columns of the model's only input, in its order; empty for all of the table
-   */
-  RowInputs(SavedTable table, ModelMetadataResponse model, List<String> names) {
+  private final Map<Integer, UnknownCategories> unknownByColumn = new TreeMap<>();
+
+  /** Finds the columns of each input. */
+  RowInputs(SavedTable table, ModelMetadataResponse model, ModelColumns taken) {
+    List<String> names = taken.names();
     this.table = table;
     this.numbers = new SavedNumbers(table.name(), table.separator());
     for (TensorMetadata input : model.getInputsList()) {
@@ -59,7 +66,45 @@ final class RowInputs {
                     input.getShapeList()));
       }
       columnsByInput.put(input, columns);
+      Set<String> known = taken.categories().get(input.getName());
+      if (known != null) {
+        unknownByColumn.put(columns.get(0), new UnknownCategories(known));
+      }
     }
+  }
+
+  /**
+   * Gives an attached model without declared inputs the named columns, as MLServer takes a
+   * DataFrame.
+   */
+  static ModelMetadataResponse declare(
+      ModelMetadataResponse model, List<String> names, TextRows rows) throws IOException {
+    Set<String> texts = new HashSet<>();
+    try (TextRows.Cursor cursor = rows.open()) {
+      for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
+        for (int i = 0; i < row.cells().size(); i++) {
+          String cell = row.cells().get(i).strip();
+          if (!SavedTable.isValue(cell)) {
+            texts.add(loose(rows.columns().get(i)));
+          }
+        }
+      }
+    }
+    ModelMetadataResponse.Builder declared = model.toBuilder();
+    for (String name : names) {
+      boolean isText = texts.contains(loose(name));
+      declared
+          .addInputsBuilder()
+          .setName(name)
+          .setDatatype(isText ? "BYTES" : "FP64")
+          .addShape(-1)
+          .putParameters(CONTENT_TYPE, text(isText ? "str" : "np"));
+    }
+    return declared.build();
+  }
+
+  private static InferParameter text(String value) {
+    return InferParameter.newBuilder().setStringParam(value).build();
   }
 
   /** Returns whether an input takes several columns, so that their order matters. */
@@ -103,6 +148,8 @@ final class RowInputs {
           "%s:%d: is the end of a code block, and no row; delete the line"
               .formatted(table.name(), row.line()));
     }
+    unknownByColumn.forEach(
+        (column, unknown) -> unknown.observe(row.cells().get(column), row.line()));
     columnsByInput.forEach(
         (input, columns) -> {
           if (!input.getDatatype().equals(Datatype.BYTES.name())) {
@@ -129,7 +176,11 @@ final class RowInputs {
 
   /** Returns the warnings about the rows that were observed. */
   List<String> warnings() {
-    return List.copyOf(warningsByColumn.values());
+    List<String> all = new ArrayList<>(warningsByColumn.values());
+    unknownByColumn.forEach(
+        (column, unknown) ->
+            unknown.warning(table.name(), table.columns().get(column)).ifPresent(all::add));
+    return all;
   }
 
   /**
@@ -144,7 +195,11 @@ final class RowInputs {
                   .addInputsBuilder()
                   .setName(input.getName())
                   .setDatatype(input.getDatatype())
+                  .putAllParameters(input.getParametersMap())
                   .addShape(1);
+          if (input.containsParameters(CONTENT_TYPE)) {
+            request.putParameters(CONTENT_TYPE, text("pd"));
+          }
           input.getShapeList().stream()
               .skip(1)
               .forEach(size -> tensor.addShape(size == -1 ? columns.size() : size));

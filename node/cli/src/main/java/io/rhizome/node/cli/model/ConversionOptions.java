@@ -113,7 +113,10 @@ final class ConversionOptions {
   Converter converter(PrintWriter err) {
     String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
     Path root =
-        cache.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(cache);
+        cache.isEmpty()
+            ? Path.of(
+                System.getenv().getOrDefault("HOME", System.getProperty("user.home")), ".cache")
+            : Path.of(cache);
     return new Converter(root.resolve("rhizome"), python, trustCode, samples, err::println);
   }
 }

@@ -156,7 +156,7 @@ final class ModelPublisher {
       List<ProcessingStep> after,
       PrintWriter err)
       throws IOException {
-    SortedMap<String, String> allParameters = local.parametersWith(parameters);
+    SortedMap<String, String> allParameters = new TreeMap<>(local.parametersWith(parameters));
     List<TensorSpec> in = specs("input", inputs, local.inputs());
     List<TensorSpec> out = specs("output", outputs, local.outputs());
     local.warnings().forEach(err::println);
@@ -166,6 +166,7 @@ final class ModelPublisher {
         before.isEmpty() && after.isEmpty()
             ? RepositoryTask.find(local.repository(), in, out, err)
             : Optional.empty();
+    task.ifPresent(found -> allParameters.putAll(found.parameters()));
     LocalModel model = task.map(found -> local.with(found.files())).orElse(local);
     return new Draft(
         new Manifest(

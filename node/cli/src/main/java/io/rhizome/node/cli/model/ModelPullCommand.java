@@ -77,7 +77,8 @@ final class ModelPullCommand implements Callable<Integer> {
   @Option(
       names = "--downloads",
       paramLabel = "DIR",
-      defaultValue = "${env:XDG_CACHE_HOME:-${sys:user.home}/.cache}/rhizome/downloads",
+      defaultValue =
+          "${env:XDG_CACHE_HOME:-${env:HOME:-${sys:user.home}}/.cache}/rhizome/downloads",
       description =
           "Directory for downloads until they are pushed, so that an interrupted pull can "
               + "resume.")

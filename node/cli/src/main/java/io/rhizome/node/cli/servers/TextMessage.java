@@ -77,7 +77,7 @@ final class TextMessage {
   List<Long> numbers(String field) {
     List<Long> numbers = new ArrayList<>();
     for (String value : values(field, String.class, "a whole number")) {
-      if (!value.matches("-?\\d{1,9}")) {
+      if (!value.matches("-?\\d{1,18}")) {
         throw new ConfigException(
             "%s: '%s' must be a whole number, not %s".formatted(file, field, Excerpt.of(value)));
       }

@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +28,7 @@ class RowInputsTest {
       throws IOException {
     ModelMetadataResponse.Builder model = ModelMetadataResponse.newBuilder().setName("trees");
     Stream.of(inputs.split(" "))
+        .filter(input -> !input.isEmpty())
         .map(TensorSpec::parse)
         .forEach(
             spec ->
@@ -40,7 +43,7 @@ class RowInputsTest {
             JobInputs.open(
                 file,
                 "",
-                () -> List.of(names),
+                () -> new ModelColumns(List.of(names), Map.of("town", Set.of("San José", "Oslo"))),
                 InputStream.nullInputStream(),
                 model::build,
                 warnings::add);
@@ -138,5 +141,24 @@ class RowInputsTest {
         .hasMessageContaining("in.csv:3: column 'b': 'many'");
     assertThatThrownBy(() -> items("a\n1.5\n", "a:INT64[-1,1]"))
         .hasMessageContaining("not a whole number");
+  }
+
+  @Test
+  void countsUnknownCategoriesAndNamesTheOneThatIsResembled() throws IOException {
+    items("town,age\nOslo,1\nSAN JOSÉ,2\nTotal,3\n", "age:FP64[-1,1] town:BYTES[-1,1]");
+    assertThat(warnings)
+        .singleElement()
+        .asString()
+        .contains("in.csv:3: column 'town'", "resembles 'San José'")
+        .endsWith(": 2");
+  }
+
+  @Test
+  void sendsNamedColumnsToAServerThatDeclaresNoInputs() throws IOException {
+    ModelInferRequest row = items("id,city,age\n1,Oslo,31\n", "", "age", "city").get(0);
+    assertThat(row.getInputsList())
+        .map(input -> input.getName() + ":" + input.getDatatype())
+        .containsExactly("age:FP64", "city:BYTES");
+    assertThat(row.getParametersOrThrow("content_type").getStringParam()).isEqualTo("pd");
   }
 }

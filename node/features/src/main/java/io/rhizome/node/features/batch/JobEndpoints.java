@@ -22,6 +22,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ports.rest.AdminCalls;
 import io.rhizome.node.request.ports.rest.PieceSender;
@@ -56,6 +57,7 @@ public final class JobEndpoints {
    */
   record Dependencies(
       TenantJobs jobs,
+      ServedModels served,
       InFlightBytes inFlight,
       SizeLimit body,
       RestErrors errors,
@@ -65,7 +67,8 @@ public final class JobEndpoints {
     this.routes = routes;
     this.guard = routes.guard();
     this.parts =
-        new Dependencies(jobs, routes.inFlight(), routes.limit(), routes.errors(), threads);
+        new Dependencies(
+            jobs, routes.served(), routes.inFlight(), routes.limit(), routes.errors(), threads);
   }
 
   public void add() {

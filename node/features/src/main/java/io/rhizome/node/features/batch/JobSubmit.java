@@ -4,6 +4,7 @@ package io.rhizome.node.features.batch;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.base.memory.InFlightBytes;
@@ -16,6 +17,7 @@ import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.JsonLines;
+import io.rhizome.node.request.api.json.RecordLines;
 import io.rhizome.node.request.ports.rest.BodyUnpacker;
 import io.rhizome.node.request.ports.rest.RestErrors;
 import io.rhizome.node.request.ports.rest.RestGuard;
@@ -48,6 +50,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
 
   private @Nullable Subscription subscription;
   private TenantJobs.@Nullable Submission submission;
+  private @Nullable RecordLines records;
 
   JobSubmit(JobEndpoints.Dependencies parts, ServiceRequestContext ctx) {
     this.parts = parts;
@@ -121,10 +124,10 @@ final class JobSubmit implements Subscriber<HttpObject> {
     int most = parts.body().bytes();
     InFlightBytes.Hold made = parts.inFlight().hold();
     try {
-      ModelInferRequest request =
-          BatchLine.is(line)
-              ? BatchLine.read(line, made).request()
-              : InferRequestReader.read(line, line.length, most, made).request().build();
+      ModelInferRequest request = readItem(number, line, made);
+      if (request == null) {
+        return;
+      }
       int bytes = request.getSerializedSize();
       if (bytes > most) {
         throw RefusedException.tooLarge(
@@ -137,6 +140,45 @@ final class JobSubmit implements Subscriber<HttpObject> {
     } finally {
       made.release();
     }
+  }
+
+  private @Nullable ModelInferRequest readItem(int number, byte[] line, InFlightBytes.Hold made)
+      throws MalformedException, RefusedException {
+    MediaType type = ctx.request().contentType();
+    if (type != null && type.subtype().equals("csv")) {
+      return records().readCsv(number, line, made);
+    }
+    if (BatchLine.is(line)) {
+      return BatchLine.read(line, made).request();
+    }
+    return RecordLines.isRecord(line)
+        ? records().readObject(line, made)
+        : InferRequestReader.read(line, line.length, parts.body().bytes(), made).request().build();
+  }
+
+  /**
+   * Asks for the model's inputs at the first record. The submission has authorized the model.
+   * Blocks.
+   */
+  private RecordLines records() throws MalformedException {
+    if (records == null) {
+      String model = ctx.queryParams().get("model", "");
+      String version = ctx.queryParams().get("version", "").replaceFirst("^0$", "");
+      try {
+        records =
+            parts
+                .served()
+                .metadata(model, version)
+                .thenCombine(parts.served().parameters(model, version), RecordLines::new)
+                .join();
+      } catch (CompletionException e) {
+        throw new MalformedException(
+            "inputs is missing, and a record needs a model that is served: "
+                + parts.errors().errorOf(e).message(),
+            e);
+      }
+    }
+    return records;
   }
 
   private void onEvicted() {
@@ -161,6 +203,9 @@ final class JobSubmit implements Subscriber<HttpObject> {
         () -> {
           unpacker.end(lines::feed);
           lines.end();
+          if (records != null) {
+            records.end();
+          }
           HttpResponse accepted = JobEndpoints.message(JobMessages.info(begun().accept()));
           end();
           answer.complete(accepted);

@@ -8,10 +8,12 @@ import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.store.ReadyModels;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.DataType;
+import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.InferStatistics;
 import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelInput;
@@ -62,6 +64,9 @@ public final class ServedModels {
 
   /** The parameter with a classifier's labels in the order of its probabilities, as a JSON list. */
   public static final String CLASSES = "classes";
+
+  /** The parameter with the known texts of each column that also takes others, as a JSON object. */
+  public static final String CATEGORIES = "categories";
 
   private static final List<String> EXTENSIONS =
       List.of(
@@ -273,6 +278,15 @@ public final class ServedModels {
     versions.forEach(v -> metadata.addVersions(Long.toString(v)));
     manifest.clientInputs().forEach(spec -> metadata.addInputs(describe(spec)));
     manifest.clientOutputs().forEach(spec -> metadata.addOutputs(describe(spec)));
+    String classes = manifest.parameters().get(CLASSES);
+    if (classes != null && TableSchema.isIn(manifest)) {
+      metadata
+          .getOutputsBuilderList()
+          .forEach(
+              output ->
+                  output.putParameters(
+                      CLASSES, InferParameter.newBuilder().setStringParam(classes).build()));
+    }
     return metadata.build();
   }
 
@@ -309,7 +323,7 @@ public final class ServedModels {
                 ModelParameter.newBuilder()
                     .setStringValue(models.describeBatching(manifest))
                     .build());
-    for (String name : List.of(COLUMNS, CLASSES)) {
+    for (String name : List.of(COLUMNS, CLASSES, CATEGORIES)) {
       String list = manifest.parameters().get(name);
       if (list != null) {
         config.putParameters(name, ModelParameter.newBuilder().setStringValue(list).build());

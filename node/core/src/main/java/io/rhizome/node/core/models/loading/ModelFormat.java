@@ -35,7 +35,7 @@ public enum ModelFormat {
   String remedy() {
     return switch (this) {
       case TORCH_CHECKPOINT, SAFETENSORS ->
-          "it lacks the network's code. Push its Hugging Face folder, or a .pt2 file of torch.export.save. "
+          "it lacks the network's code. Push its Hugging Face folder, or a .pt2 file of torch.export.save. For a YOLO model, push the file of `yolo export format=onnx`. "
               + ATTACH;
       case TENSORFLOW -> "export it to ONNX with its own tools. " + ATTACH;
       case OTHER ->

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.core.access.Role;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -140,5 +141,23 @@ class LanguageModelEndpointsTest {
     assertThat(
             RestFixture.json(NODE.post("/v1/chat/completions", chat)).at("/error/message").asText())
         .contains("/v2/models/echo/infer");
+  }
+
+  @Test
+  void embedsForTeisClientsByTheOnlyModelThatTheyMayUse() throws Exception {
+    String body = "{\"inputs\":[\"a\",\"b\"],\"normalize\":false}";
+    assertThat(RestFixture.json(NODE.post("/embed", body.getBytes(StandardCharsets.UTF_8))).path(1))
+        .hasToString("[1.0,0.5]");
+
+    String key = NODE.policy.key("echoing", Role.CLIENT);
+    NODE.policy.put("Tenant", "echoing", "{\"models\":[\"echo\"]}");
+    HttpResponse<byte[]> refused =
+        NODE.send(
+            NODE.to("/embed")
+                .header("Authorization", "Bearer " + key)
+                .POST(HttpRequest.BodyPublishers.ofString(body))
+                .build());
+    assertThat(refused.statusCode()).isEqualTo(400);
+    assertThat(RestFixture.json(refused).path("error").asText()).contains("?model=NAME");
   }
 }

@@ -288,6 +288,26 @@ class RestServerTest {
   }
 
   @Test
+  void takesTheFilesOfAFormInTheirOrder() throws Exception {
+    String part = "--b\r\nContent-Disposition: form-data; name=\"f\"%s\r\n\r\n%s\r\n";
+    String form =
+        part.formatted("; filename=a", "one")
+            + part.formatted("", "note")
+            + part.formatted("; filename=b", "two")
+            + "--b--\r\n";
+
+    node.executor.answers = Datatype.BYTES;
+    HttpResponse<byte[]> answer =
+        node.post(
+            "/v2/models/eye/infer",
+            form.getBytes(UTF_8),
+            "Content-Type",
+            "multipart/form-data; boundary=b");
+
+    assertThat(RestFixture.json(answer).at("/outputs/0/data")).hasToString("[\"one\",\"two\"]");
+  }
+
+  @Test
   void allowsCorsOnlyForConfiguredOriginsAndLocalhost() throws Exception {
     for (String origin : List.of("https://app.example", "http://localhost:3000")) {
       HttpResponse<byte[]> preflight = preflight(origin);

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * row: the value of the model's only input, or an object with a value for each input or column.
  */
 public final class InstancesReader {
+  /** The names that a conversion gives to an input which has none in the original. */
+  private static final Set<String> UNNAMED = Set.of("X", "x0", "text");
+
   private final ModelMetadataResponse model;
   private final Map<String, RawTensor> inputs = new LinkedHashMap<>();
   private final @Nullable TableFields table;
@@ -122,7 +125,9 @@ public final class InstancesReader {
     }
   }
 
-  /** The only input may have any name. Beside several inputs, other fields are unused columns. */
+  /**
+   * The only input may have any name, unless it is a named column. Other fields are unused columns.
+   */
   private void readObject(JsonParser json)
       throws IOException, MalformedException, RefusedException {
     Set<RawTensor> seen = new HashSet<>();
@@ -151,8 +156,14 @@ public final class InstancesReader {
   }
 
   private @Nullable RawTensor inputOf(String field) {
-    if (inputs.size() == 1) {
-      return table != null && table.unused().contains(field) ? null : onlyInput();
+    if (inputs.size() == 1 && columns.size() == 1 && !inputs.containsKey(field)) {
+      return columns.containsKey(field) || columns.containsKey(TableSchema.looseName(field))
+          ? onlyInput()
+          : null;
+    }
+    if (inputs.size() == 1
+        && (table == null || (table.unused().isEmpty() && UNNAMED.containsAll(inputs.keySet())))) {
+      return onlyInput();
     }
     return inputs.get(
         table == null || inputs.containsKey(field) ? field : TableSchema.looseName(field));
@@ -197,7 +208,7 @@ public final class InstancesReader {
   private MalformedException notOneValueEach() {
     return new MalformedException(
         "instances[%d] must have one value for each of the inputs %s"
-            .formatted(rows, inputs.keySet()));
+            .formatted(rows, columns.size() == 1 ? columns.keySet() : inputs.keySet()));
   }
 
   private ModelInferRequest.Builder build() throws MalformedException {

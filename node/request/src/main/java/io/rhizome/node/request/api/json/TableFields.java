@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
     }
     Map<String, String> parameters = new TreeMap<>();
     parameters.put(PARAMETER, table.toString());
+    parameters.put(ServedModels.CATEGORIES, categories(schema));
     parameters.put(ServedModels.COLUMNS, JSON.writeValueAsString(names));
     parameters.put(ServedModels.CLASSES, JSON.writeValueAsString(schema.classes()));
     parameters
@@ -62,8 +64,23 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
         .removeIf(
             json ->
                 json.equals("[]")
+                    || json.isEmpty()
                     || json.getBytes(StandardCharsets.UTF_8).length > MAX_PARAMETER_BYTES);
     return parameters;
+  }
+
+  /** Leaves out the columns for which there is no room. Returns an empty text if none is left. */
+  private static String categories(TableSchema schema) throws IOException {
+    Map<String, Set<String>> known = new TreeMap<>();
+    for (TableColumn column : schema.columns()) {
+      if (column.takesUnknown() && !column.texts().isEmpty()) {
+        known.put(column.name(), new TreeSet<>(column.texts()));
+        if (JSON.writeValueAsBytes(known).length > MAX_PARAMETER_BYTES) {
+          known.remove(column.name());
+        }
+      }
+    }
+    return known.isEmpty() ? "" : JSON.writeValueAsString(known);
   }
 
   /** Returns null if the parameters are not those of a converted model of tables. */
@@ -80,6 +97,8 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
 
   /** Adds the lists of columns and classes to a model's metadata. */
   public static ObjectNode describe(ObjectNode metadata, Map<String, String> parameters) {
+    // Only gRPC has the classes on its tensors.
+    metadata.findParents("datatype").forEach(tensor -> ((ObjectNode) tensor).remove("parameters"));
     for (String name : List.of(ServedModels.COLUMNS, ServedModels.CLASSES)) {
       if (parameters.containsKey(PARAMETER) && parse(parameters, name) instanceof ArrayNode list) {
         metadata.withObjectProperty("parameters").set(name, list);

@@ -64,7 +64,8 @@ final class Embeddings implements TaskRequest {
     if (single && texts.texts().size() > 1) {
       throw new MalformedException("field 'prompt' must be given once");
     }
-    embeddings.tokens = texts.tokens();
+    embeddings.tokens =
+        model.getInputs(0).getName().equals("image") ? texts.texts().size() : texts.tokens();
     return embeddings;
   }
 

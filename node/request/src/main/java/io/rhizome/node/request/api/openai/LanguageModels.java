@@ -9,6 +9,7 @@ import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.serving.EngineDetails;
 import io.rhizome.node.request.serving.EngineNames;
@@ -24,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -86,7 +88,7 @@ public final class LanguageModels {
   }
 
   private CompletableFuture<List<ModelEntry>> listKnown(Caller caller) {
-    return usable(caller)
+    return usable(caller, this::isUsable)
         .thenCombine(
             engineDetails.fetch(),
             (usable, details) ->
@@ -118,7 +120,8 @@ public final class LanguageModels {
                     .orElse(OLLAMA_VERSION));
   }
 
-  private CompletableFuture<SortedMap<String, Residency>> usable(Caller caller) {
+  private CompletableFuture<SortedMap<String, Residency>> usable(
+      Caller caller, Function<Residency, CompletableFuture<Boolean>> fits) {
     SortedMap<String, Residency> models = new TreeMap<>();
     served
         .held()
@@ -132,7 +135,7 @@ public final class LanguageModels {
     }
     models.keySet().removeIf(name -> !mayUse(caller, name));
     SortedMap<String, CompletableFuture<Boolean>> usable = new TreeMap<>();
-    models.forEach((name, held) -> usable.put(name, isUsable(held)));
+    models.forEach((name, held) -> usable.put(name, fits.apply(held)));
     return CompletableFuture.allOf(usable.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> {
@@ -144,6 +147,43 @@ public final class LanguageModels {
                   });
               return models;
             });
+  }
+
+  /** Lists the models of nodes that have a route and that a caller may use. */
+  public CompletableFuture<List<String>> withRoute(Caller caller, TaskRoute route) {
+    return served
+        .far()
+        .findModels()
+        .thenCompose(
+            found ->
+                usable(
+                    caller,
+                    held ->
+                        served
+                            .metadata(new Target(held.model(), held.version()))
+                            .thenApply(model -> TaskRoute.of(model).equals(Optional.of(route)))
+                            .exceptionally(unknown -> false)))
+        .thenApply(
+            models ->
+                models.entrySet().stream()
+                    .filter(
+                        each ->
+                            each.getKey().equals(each.getValue().model())
+                                || !models.containsKey(each.getValue().model()))
+                    .map(Map.Entry::getKey)
+                    .toList());
+  }
+
+  /** Returns a ranker's activation; empty if it is not known. Never fails. */
+  public CompletableFuture<String> activation(Caller caller, String asked) {
+    String name = meshName(asked);
+    return mayUse(caller, name)
+        ? served
+            .parameters(served.names().described(name, 0))
+            .handle(
+                (found, failure) ->
+                    found == null ? "" : found.getOrDefault(TaskOutputs.ACTIVATION, ""))
+        : CompletableFuture.completedFuture("");
   }
 
   /** Returns the error for a name that {@link #list} lacks. */

@@ -35,6 +35,7 @@ final class Reranking implements TaskRequest {
   private String model = "";
   private int topN = Integer.MAX_VALUE;
   private boolean returnsDocuments;
+  private boolean hasList;
   private int count;
   private long tokens;
 
@@ -60,7 +61,10 @@ final class Reranking implements TaskRequest {
           switch (field) {
             case "model" -> ranking.model = json.getText();
             case QUERY -> query.add(json);
-            case DOCUMENTS -> readDocuments(json, documents);
+            case DOCUMENTS -> {
+              readDocuments(json, documents);
+              ranking.hasList = true;
+            }
             case "top_n" -> ranking.topN = TaskFields.positive(field, json);
             case "return_documents" -> ranking.returnsDocuments = TaskFields.flag(field, json);
             case "rank_fields" -> requireTextField(json);
@@ -68,6 +72,11 @@ final class Reranking implements TaskRequest {
           }
         });
     query.addTo(request, QUERY);
+    if (ranking.hasList && documents.texts().isEmpty()) {
+      // A search may find nothing. Models take no empty batch, so one text is scored and left out.
+      documents.texts().add(ByteString.EMPTY);
+      ranking.topN = 0;
+    }
     documents.addTo(request, model.getInputs(1).getName());
     ranking.count = documents.texts().size();
     // The model reads the query once with each document.

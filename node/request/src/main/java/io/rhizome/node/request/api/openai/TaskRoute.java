@@ -34,6 +34,11 @@ public enum TaskRoute {
   /** Returns the route of a request for a model that takes tensors, or refuses the request. */
   public static TaskRoute of(EngineRequest message, String model) throws MalformedException {
     String path = message.path().split("\\?", 2)[0];
+    if (path.equals("/v1/audio/speech")) {
+      throw new MalformedException(
+          "nodes make no speech of model '%s'; attach a speech server: rhizome engine add URL"
+              .formatted(model));
+    }
     return Arrays.stream(values())
         .filter(route -> route.path.equals(path))
         .findFirst()
@@ -47,6 +52,10 @@ public enum TaskRoute {
   /** Returns the usual route of a model; empty if it has none. */
   static Optional<TaskRoute> of(ModelMetadataResponse model) {
     return Arrays.stream(values()).filter(route -> route.serves(model)).findFirst();
+  }
+
+  public String path() {
+    return path;
   }
 
   private boolean serves(ModelMetadataResponse model) {

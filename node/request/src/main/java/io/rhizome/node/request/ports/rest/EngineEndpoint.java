@@ -12,10 +12,12 @@ import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.request.api.openai.LanguageModels;
+import io.rhizome.node.request.api.openai.TeiRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that
@@ -56,8 +58,34 @@ final class EngineEndpoint implements HttpService {
       return HttpResponse.of(HttpStatus.valueOf(unknown.status()), MediaType.JSON, unknown.body());
     }
     LanguageModelCall answer = new LanguageModelCall(this, parts, ctx, http.headers());
-    var unused = parts.read(ctx, http).whenComplete(answer::received);
+    boolean mayBeTei = path(ctx).equals(TeiRequest.EMBED) || path(ctx).equals(TeiRequest.RERANK);
+    var unused =
+        parts
+            .read(ctx, http)
+            .thenCompose(
+                body ->
+                    mayBeTei ? readTei(ctx, body, answer) : CompletableFuture.completedFuture(body))
+            .whenComplete(answer::received);
     return answer.response();
+  }
+
+  private CompletableFuture<BodyReader.Body> readTei(
+      ServiceRequestContext ctx, BodyReader.Body body, LanguageModelCall answer) {
+    return CompletableFuture.completedFuture(body)
+        .thenComposeAsync(
+            read -> TeiCall.read(ctx, read, models),
+            body.isLarge() ? parts.threads().blocking() : Runnable::run)
+        .thenApply(
+            tei -> {
+              tei.ifPresent(answer::translate);
+              return body;
+            })
+        .whenComplete(
+            (read, failure) -> {
+              if (failure != null) {
+                body.release();
+              }
+            });
   }
 
   /** Returns a request's path without a trailing slash. */

@@ -27,6 +27,7 @@ final class HttpTensorBody implements TensorBody {
   private final SizeLimit limit;
   private final Format format;
   private final int jsonBytes;
+  private final String formType;
   private volatile OutputForms outputForms = new OutputForms(false, new TreeMap<>());
   private long timeoutMicros;
 
@@ -44,6 +45,7 @@ final class HttpTensorBody implements TensorBody {
     this.body = body;
     this.name = new Name(model, RequestHead.parseVersion(version));
     this.limit = limit;
+    this.formType = MediaBody.formType(headers, body.bytes());
     if (MediaBody.is(headers, body.bytes())) {
       this.jsonBytes = 0;
       this.format = Format.MEDIA;
@@ -81,7 +83,7 @@ final class HttpTensorBody implements TensorBody {
 
   @Override
   public boolean isLarge() {
-    return jsonBytes > ParserThreads.SMALL_BYTES;
+    return jsonBytes > ParserThreads.SMALL_BYTES || (!formType.isEmpty() && body.isLarge());
   }
 
   @Override
@@ -106,7 +108,10 @@ final class HttpTensorBody implements TensorBody {
         switch (format) {
           case JSON -> InferRequestReader.read(body.bytes(), jsonBytes, limit.bytes(), body.hold());
           case RAW -> RawBody.read(model, ByteBuffer.wrap(body.bytes()), true);
-          case MEDIA -> MediaBody.read(model, ByteBuffer.wrap(body.bytes()));
+          case MEDIA ->
+              formType.isEmpty()
+                  ? MediaBody.read(model, ByteBuffer.wrap(body.bytes()))
+                  : MediaBody.readForm(model, formType, body.bytes());
         };
     outputForms = read.outputs();
     timeoutMicros = read.timeoutMicros();

@@ -27,12 +27,15 @@ import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.api.openai.AnswerRelay;
 import io.rhizome.node.request.api.openai.ApiRoute;
 import io.rhizome.node.request.api.openai.TaskRoute;
+import io.rhizome.node.request.api.openai.TeiAnswer;
+import io.rhizome.node.request.api.openai.TeiRequest;
 import io.rhizome.node.request.ingress.StreamBody;
 import io.rhizome.node.request.ports.rest.connection.AnswerWriter;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.text.Excerpt;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -67,14 +70,20 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
   private final String path;
-  private final ApiRoute route;
+
   private final HttpResponseWriter out = HttpResponse.streaming();
   private final AnswerWriter writer;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final Timers timers;
   private final PortTimer portTimer;
   private Cancellable timer = () -> {};
+  private volatile ApiRoute route;
   private AnswerRelay relay;
+
+  /** Null unless the request is one of TEI, and its body is still needed. */
+  private volatile @Nullable TeiCall tei;
+
+  private @Nullable TeiAnswer teiAnswer;
   private StreamHandle call = StreamHandle.NONE;
   private boolean ended;
 
@@ -101,8 +110,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.path =
         TaskRoute.OTHER_RERANK_PATHS.contains(asked)
             ? "/v1/rerank"
-            : asked.equals("/chat/completions") ? "/v1" + asked : asked;
-    this.route = ApiRoute.of(path);
+            : asked.equals(TeiRequest.EMBED)
+                ? TaskRoute.EMBEDDINGS.path()
+                : asked.equals("/chat/completions") ? "/v1" + asked : asked;
+    this.route = ApiRoute.of(asked.equals(TeiRequest.EMBED) ? asked : path);
     this.relay = new AnswerRelay(route, false, this);
     var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));
   }
@@ -110,6 +121,17 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** The answer, which begins when the engine's does. */
   HttpResponse response() {
     return out;
+  }
+
+  /** Makes this a call of TEI's API. Must come before {@link #received}. */
+  void translate(TeiCall request) {
+    tei = request;
+    route = ApiRoute.of(TeiRequest.EMBED);
+    context.execute(
+        () -> {
+          relay = new AnswerRelay(route, false, this);
+          teiAnswer = request.request().newAnswer(request.activation());
+        });
   }
 
   /** Starts the request once its body is read, or fails it. */
@@ -164,6 +186,11 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
         bytes = new byte[0];
         return new Name(endpoint.meshName(origin.model()), 0);
       }
+      TeiCall translated = tei;
+      if (translated != null) {
+        bytes = translated.request().translate(translated.model());
+        passed.put("content-type", "application/json");
+      }
       if (path.equals("/api/show")) {
         bytes = ShowRequest.withModel(bytes);
       }
@@ -200,13 +227,14 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
       awaitAnswer(streamed, usageAdded);
       return new EngineRequest(
           headers.method().name(),
-          ctx.query() == null ? path : path + "?" + ctx.query(),
+          ctx.query() == null || tei != null ? path : path + "?" + ctx.query(),
           passed,
           bytes);
     }
 
     @Override
     public void release() {
+      tei = null;
       fields = null;
       bytes = new byte[0];
       body.release();
@@ -276,13 +304,24 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
           if (weights != null && relay.isPromised() && headers.contains(KeptAnswer.WANTS_NOTE)) {
             send(KeptAnswer.weightsNote(weights));
           }
+          if (status != HttpStatus.OK.code()) {
+            teiAnswer = null;
+          }
           relay.begin(status, passed);
         });
   }
 
   @Override
   public void onChunk(byte[] bytes) {
-    context.execute(() -> relay.add(bytes));
+    context.execute(
+        () -> {
+          try {
+            relay.add(teiAnswer == null ? bytes : teiAnswer.translate(bytes));
+          } catch (IOException e) {
+            relay.fail(
+                new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+          }
+        });
   }
 
   @Override

@@ -132,11 +132,11 @@ final class ModelEndpoints {
   private CompletableFuture<HttpResponse> metadata(Caller caller, String model, String version)
       throws MalformedException {
     CompletableFuture<ModelMetadataResponse> metadata = ingress.metadata(model, version, caller);
-    if (served.isOfEngine(ingress.ownName(model))) {
-      return metadata.thenApply(ModelEndpoints::message);
-    }
+
     return metadata.thenCombine(
-        served.parameters(model, version),
+        served.isOfEngine(ingress.ownName(model))
+            ? CompletableFuture.completedFuture(Map.<String, String>of())
+            : served.parameters(model, version),
         (found, parameters) ->
             HttpResponse.of(
                 HttpStatus.OK,

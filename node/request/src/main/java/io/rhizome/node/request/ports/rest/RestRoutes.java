@@ -17,6 +17,7 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.text.MessageJson;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.request.api.LastResponse;
+import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ports.grpc.AdminChannels;
 import io.rhizome.text.Excerpt;
@@ -40,6 +41,7 @@ public record RestRoutes(
     RestGuard guard,
     AdminCalls admin,
     AdminChannels channels,
+    ServedModels served,
     RestErrors errors,
     SizeLimit limit,
     InFlightBytes inFlight,

@@ -25,6 +25,7 @@ import io.rhizome.node.request.api.VisibleModels;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.api.openai.TaskRoute;
+import io.rhizome.node.request.api.openai.TeiRequest;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.ports.grpc.AdminChannels;
 import io.rhizome.node.request.ports.rest.connection.RestConnections;
@@ -167,6 +168,7 @@ public final class RestServer implements AutoCloseable {
     for (String path : TaskRoute.OTHER_RERANK_PATHS) {
       at(builder, path, HttpMethod.POST).build(engines);
     }
+    at(builder, TeiRequest.EMBED, HttpMethod.POST).build(engines);
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines, blocking);
     new ModelEndpoints(
@@ -181,7 +183,15 @@ public final class RestServer implements AutoCloseable {
     AdminCalls admin = new AdminCalls(guard, proofs, serving.inFlightBytes(), errors);
     RestRoutes routes =
         new RestRoutes(
-            builder, guard, admin, channels, errors, limit, serving.inFlightBytes(), blocking);
+            builder,
+            guard,
+            admin,
+            channels,
+            served,
+            errors,
+            limit,
+            serving.inFlightBytes(),
+            blocking);
     features.forEach(feature -> feature.accept(routes));
     routes.metricsGet("/metrics", () -> CompletableFuture.supplyAsync(metrics, blocking));
     OriginGuard.addTo(
