@@ -18,9 +18,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Membership and ways in meshes whose nodes reach only their neighbours. */
+@Tag("slow")
 final class SparseMembershipTest {
   private static final long MILLI = 1_000_000;
 
@@ -143,6 +145,14 @@ final class SparseMembershipTest {
     simulation.network().latency("n0", "n2", 5 * MILLI);
     await(30, () -> relaysTo(2).isEmpty());
     await(90, () -> LinkGraph.of(nodes.get(0).view()).isEmpty());
+  }
+
+  @Test
+  void linksThatAreMerelyLongCauseNoLists() {
+    start(6, (one, other) -> true);
+    simulation.network().topology((one, other) -> (one / 2 == other / 2 ? 1 : 100) * MILLI);
+    simulation.run(Duration.ofMinutes(3));
+    assertThat(LinkGraph.of(nodes.get(0).view()).isEmpty()).isTrue();
   }
 
   @Test

@@ -199,7 +199,7 @@ final class FailureDetector {
         if (!probe.peer.link.answeredSince(probe.startedNanos)) {
           probe.peer.delay().onProbe(ack.nonce() != probe.nonce);
         }
-        linkState.onAnswer(probe.peer);
+        linkState.onAnswer(now, probe, out);
         relaySelector.onAnswer();
         sender.onAnswer(from.link());
         table.links().onAnswer(now, probe.peer, from.link(), out);

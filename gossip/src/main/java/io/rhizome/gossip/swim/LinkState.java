@@ -62,6 +62,7 @@ final class LinkState {
   private final PacketSender sender;
   private final WayDemand demand;
   private final OwnLinks ownLinks;
+  private final SlowLinks slowLinks;
   private final NeighbourSearch search;
   private final Flood flood;
 
@@ -104,6 +105,7 @@ final class LinkState {
     this.table = table;
     this.sender = sender;
     demand = new WayDemand(table);
+    slowLinks = new SlowLinks(sender);
     ownLinks = new OwnLinks(self, own, table, spread);
     search = new NeighbourSearch(random, table, sender, nowNanos);
     flood = new Flood(nowNanos);
@@ -127,12 +129,14 @@ final class LinkState {
   }
 
   /** Records the direct ack to a probe, before the member's link has it. */
-  void onAnswer(Peer peer) {
-    demand.onAnswer(peer);
+  void onAnswer(long now, Probe probe, SwimOutput out) {
+    demand.onAnswer(probe.peer);
+    slowLinks.onAnswer(now, probe, out);
   }
 
   /** Handles an ack that belongs to no probe. */
   void onOtherAck(long now, PacketSource from, long nonce, SwimOutput out) {
+    slowLinks.onAck(now, nonce);
     Peer peer = table.get(from.id());
     if (peer != null && search.onAck(now, peer, nonce)) {
       demand.onAnswer(peer);
@@ -210,9 +214,7 @@ final class LinkState {
   }
 
   private void review(long now, Consumer<Peer> probe, SwimOutput out) {
-    Need need =
-        demand.review(
-            now, reached.keySet().stream().filter(peer -> !hasRelayInReach(peer)).toList());
+    Need need = demand.review(now, List.copyOf(reached.keySet()), slowLinks.review());
     SortedMap<NodeId, LinkList> current = table.linkLists();
     Need nearby = need;
     boolean askedFromAfar = false;
@@ -262,9 +264,14 @@ final class LinkState {
 
   /** A member behind a NAT is reached through its own relay without any list. */
   private boolean hasRelayInReach(Peer peer) {
-    return peer.contact.relays().stream()
-        .map(table::get)
-        .anyMatch(relay -> relay != null && relay.status.usable() && !relay.isDistant());
+    return peer.dialsOutOnly()
+        && peer.contact.relays().stream()
+            .map(table::get)
+            .anyMatch(
+                relay ->
+                    relay != null
+                        && relay.status.usable()
+                        && relay.shownReachability.equals(Reachability.DIRECT));
   }
 
   private boolean isTwoLinksAway(Peer peer) {
@@ -366,9 +373,10 @@ final class LinkState {
   }
 
   /** A suspect that does not refute is probed by all, so that no false list keeps it alive. */
-  private static boolean mayBeDistant(long now, Peer peer) {
+  private boolean mayBeDistant(long now, Peer peer) {
     return peer.status.usable()
         && (peer.metered ? peer.link.isSilent() : !peer.link.isNeighbour())
+        && !hasRelayInReach(peer)
         && (peer.suspicion == null || !peer.suspicion.isOverdue(now));
   }
 

@@ -22,15 +22,11 @@ final class WayDemand {
   /** A large mesh leaves a few broken links to the helpers of its probes. */
   private static final int MEMBERS_PER_MISSING_LINK = 32;
 
-  /** From this round trip on, a way around a link may be clearly faster. */
-  private static final long SLOW_NANOS = 100_000_000;
-
   /** A need outlasts its reason by this time, so that lists do not come and go. */
   private static final long HOLD_NANOS = 60_000_000_000L;
 
   private final MemberTable table;
   private final Map<Peer, Misses> missed = new LinkedHashMap<>();
-  private final Set<Peer> slow = new LinkedHashSet<>();
   private long answeredMembers;
   private Need need = Need.NONE;
   private long neededNanos;
@@ -52,13 +48,6 @@ final class WayDemand {
   void onAnswer(Peer peer) {
     answeredMembers += peer.link.hasEverAnswered() ? 0 : 1;
     missed.remove(peer);
-    if (isSlow(peer)) {
-      slow.add(peer);
-    }
-  }
-
-  private static boolean isSlow(Peer peer) {
-    return !peer.metered && peer.delay().isConfirmed() && peer.delay().nanos() >= SLOW_NANOS;
   }
 
   /**
@@ -87,8 +76,8 @@ final class WayDemand {
   /**
    * Returns the need. {@code relayed} are the members to which the lists give a way with relays.
    */
-  Need review(long now, List<Peer> relayed) {
-    Need found = find(relayed);
+  Need review(long now, List<Peer> relayed, boolean hasFasterDetour) {
+    Need found = find(relayed, hasFasterDetour);
     if (found.compareTo(need) >= 0 || now - neededNanos >= HOLD_NANOS) {
       need = found;
       neededNanos = now;
@@ -96,7 +85,7 @@ final class WayDemand {
     return need;
   }
 
-  private Need find(List<Peer> relayed) {
+  private Need find(List<Peer> relayed, boolean hasFasterDetour) {
     missed.keySet().removeIf(peer -> table.get(peer.id) != peer || peer.link.isNeighbour());
     Set<Peer> hidden = new LinkedHashSet<>(relayed);
     int strangers = 0;
@@ -119,19 +108,6 @@ final class WayDemand {
         || strangers >= MISSES + 2 * answeredMembers) {
       return Need.NEAR;
     }
-    return hasMuchSlowerLink() ? Need.SPEED : Need.NONE;
-  }
-
-  private boolean hasMuchSlowerLink() {
-    slow.removeIf(peer -> !peer.status.usable() || !isSlow(peer));
-    long slowestNanos = slow.stream().mapToLong(peer -> peer.delay().nanos()).max().orElse(0);
-    if (slowestNanos > 0) {
-      for (Peer peer : table.usable()) {
-        if (!peer.metered && peer.link.isNeighbour() && peer.delay().nanos() < slowestNanos / 2) {
-          return true;
-        }
-      }
-    }
-    return false;
+    return hasFasterDetour ? Need.SPEED : Need.NONE;
   }
 }

@@ -31,7 +31,7 @@ public record LinkList(Need need, boolean partial, List<Link> links) {
   /** The reasons to ask for lists. Each includes those before it. */
   public enum Need {
     NONE,
-    /** A link is slow, so a way around it may be faster. Near members answer. */
+    /** A way around a slow link is clearly faster. Near members answer. */
     SPEED,
     /** A near member is alive, but out of direct reach. Near members answer. */
     NEAR,

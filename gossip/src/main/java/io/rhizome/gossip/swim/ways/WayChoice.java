@@ -128,6 +128,11 @@ public final class WayChoice {
     return fasterThan(directNanos, nowNanos, view, peer, mayRelay);
   }
 
+  /** Returns the round trip below which a way replaces a working direct link. */
+  public static long clearlyBelow(long directNanos) {
+    return directNanos * 2 / 3 - CLEAR_GAIN_NANOS;
+  }
+
   private synchronized @Nullable Way fasterThan(
       long directNanos,
       long nowNanos,
@@ -141,7 +146,7 @@ public final class WayChoice {
     }
     List<Way> failed = history.avoided(nowNanos).contains(way) ? List.of(way) : List.of();
     long limitNanos =
-        way.equals(history.shortcut) ? directNanos * 7 / 8 : directNanos * 2 / 3 - CLEAR_GAIN_NANOS;
+        way.equals(history.shortcut) ? directNanos * 7 / 8 : clearlyBelow(directNanos);
     if (graph(view).costNanos(view.self(), way, failed) < limitNanos) {
       history.shortcut = way;
       return way;
