@@ -43,6 +43,10 @@ record TokenSeeds(List<NodeInfo> nodes) {
     }
     chosen.addAll(others);
     chosen.sort(Comparator.comparing(TokenSeeds::reach));
+    // The node that was asked may be the only one that the new machine reaches.
+    Optional<NodeInfo> omitted =
+        chosen.stream().skip(MAX_SEEDS).filter(NodeInfo::getSelf).findAny();
+    omitted.ifPresent(asked -> chosen.set(MAX_SEEDS - 1, asked));
     return new TokenSeeds(chosen.stream().limit(MAX_SEEDS).toList());
   }
 

@@ -30,6 +30,8 @@ class TokenSeedsTest {
     assertThat(TokenSeeds.choose(List.of(local, asked, open)).nodes())
         .containsExactly(open, asked, local);
     assertThat(limit(local, asked, open)).isEmpty();
+    assertThat(TokenSeeds.choose(List.of(open, open, open, open, open, asked)).nodes())
+        .containsExactly(open, open, open, open, asked);
   }
 
   @Test
