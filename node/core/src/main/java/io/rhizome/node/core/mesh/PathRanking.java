@@ -84,8 +84,9 @@ public record PathRanking(
     return path.isDirect()
         || relay.equals(view.self())
         || works(path)
-        || !(ways.graph().rulesOutLink(view.self(), relay)
-            || ways.graph().rulesOutLink(relay, peer.id()));
+        || (view.reachability(relay) instanceof Reachability.Direct
+            && (peer.relaying().relays().contains(relay)
+                || !ways.graph().rulesOutLink(relay, peer.id())));
   }
 
   private List<PeerPath> withoutLeadingWays() {

@@ -108,7 +108,7 @@ public final class PathTable {
   private PathRanking.Ways waysTo(
       long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     LinkGraph graph = ways.graph(view);
-    if (graph.isEmpty()) {
+    if (graph.isEmpty() || hasUsualRelay(peer, mayRelay)) {
       return PathRanking.Ways.NONE;
     }
     self = view.self();
@@ -161,6 +161,14 @@ public final class PathTable {
     Way other =
         ways.around(nowNanos, view, peer.id(), mayRelay.and(relay -> !relay.equals(doubted)));
     return other == null ? way : other;
+  }
+
+  /** Any node may dial the relay of a peer behind a NAT, also over a link that no list has. */
+  private boolean hasUsualRelay(Member peer, Predicate<NodeId> mayRelay) {
+    return peer.reachability() instanceof Reachability.Via via
+        && peer.relaying().relays().contains(via.relay())
+        && mayRelay.test(via.relay())
+        && !hasFailed(PeerPath.through(peer.id(), via.relay()));
   }
 
   /** Tells the choice of ways the latest finding about a circuit. */

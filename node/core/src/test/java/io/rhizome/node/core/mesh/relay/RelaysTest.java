@@ -14,6 +14,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.FetchChunkRequest;
 import io.rhizome.mesh.v1.FetchChunkResponse;
@@ -54,6 +55,7 @@ import java.nio.file.Path;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -622,6 +624,34 @@ class RelaysTest {
         .call(first.id, RelayServiceGrpc.getDialBackMethod(), request, ONCE)
         .get()
         .getReached();
+  }
+
+  @Test
+  void refusesAWayWithALoopOrWithTooManyLinks() {
+    Map<List<NodeId>, String> refusals =
+        Map.of(
+            List.of(caller.id),
+            "twice",
+            List.of(first.id),
+            "twice",
+            List.of(target.id),
+            "twice",
+            Collections.nCopies(7, target.id),
+            "at most 8 links");
+    refusals.forEach(
+        (onward, why) ->
+            assertThatThrownBy(
+                    () ->
+                        caller
+                            .channels
+                            .calls(Lane.CONTROL)
+                            .call(
+                                first.id,
+                                RelayServiceGrpc.getOpenCircuitMethod(),
+                                Circuits.request(new Way(onward, target.id)).build(),
+                                ONCE)
+                            .get())
+                .hasMessageContaining(why));
   }
 
   private RelayTicket openCircuit() throws Exception {
