@@ -386,6 +386,21 @@ test("an operator creates, edits, restores and deletes a rule, which Why names",
   await sees("Route/guarded (deleted)", region("History"));
 });
 
+test("the map draws each link of the way to a node", async () => {
+  Object.assign(responses, sampleResponses(5));
+  const [, first, second, far, lost] = responses["admin/v1/mesh"].nodes.map(({ info }) => info);
+  second.way = [first.node_id];
+  far.way = [first.node_id, second.node_id];
+  lost.out_of_reach = true;
+  await open();
+  await follow("Mesh");
+  await sees("out of reach", page.locator(".map"));
+  assert.equal(await page.locator(".map .way").count(), 3);
+  await page.locator(`.node[href*="${second.node_id}"] .health`).click();
+  await page.locator(".map .stressed").first().waitFor();
+  assert.equal(await page.locator(".map .stressed").count(), 2);
+});
+
 test("the morning after, the first pages tell which site was away, when, and which requests failed", async () => {
   Object.assign(responses, JSON.parse(OUTAGE));
   await open();

@@ -39,6 +39,23 @@ export function RoundTrips({ layout: { groups, pairs } }) {
   });
 }
 
+/** Draws the links that this node's calls cross to reach relayed peers, and stresses the way to the selected one. */
+export function Ways({ nodes, layout: { marks }, selected }) {
+  const self = nodes.find(({ info }) => info.self);
+  const linksTo = (node) => {
+    const relays = node?.info.way ?? [];
+    const stops = relays.length > 0 ? [self?.id, ...relays, node.id] : [];
+    return stops.slice(1).map((id, i) => [`${stops[i]} ${id}`, [marks.get(stops[i]), marks.get(id)]]);
+  };
+  const stressed = new Map(linksTo(selected));
+  return [...new Map(nodes.flatMap(linksTo))].map(([key, [from, to]]) => {
+    if (!from || !to) return null;
+    return html`
+      <path class="way ${stressed.has(key) ? "stressed" : ""}" d=${arc(from, to, -1 / 12).curve} />
+    `;
+  });
+}
+
 /** Sums the links between each two sites. Links within a site, and those of the selected node, stay single. */
 function bundleLinks(nodes, marks, selected) {
   const links = nodes.flatMap(({ id, links }) =>

@@ -4,7 +4,7 @@ import { latency, percent, sum } from "../ui/format.js";
 import { html, useLayoutEffect, useMemo, useRef, useState } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { layOut } from "./layout.js";
-import { LostAttempts, RoundTrips, Traffic } from "./links.js";
+import { LostAttempts, RoundTrips, Traffic, Ways } from "./links.js";
 
 const MAX_NODES = 300;
 const MIN_NAMED_PITCH = 46;
@@ -61,6 +61,10 @@ export function MeshMap({ nodes, siteReports, selected }) {
         round trip
       </span>
       <span>
+        <i class="line way" />
+        way through relays
+      </span>
+      <span>
         <i class="dashes lost" />
         lost attempts
       </span>
@@ -110,6 +114,7 @@ function Drawing({ nodes, siteReports, canvas, selected }) {
             />
           `,
       )}
+      <${Ways} nodes=${nodes} layout=${layout} selected=${selected} />
       <${Traffic} nodes=${nodes} layout=${layout} selected=${selected} />
       <${LostAttempts} siteReports=${siteReports} layout=${layout} />
       ${nodes.map(mark)}

@@ -63,6 +63,7 @@ function health({ info, report, report_error }) {
   if (info.status === "DEAD") return { text: "dead", tone: "bad", symbol: "×" };
   if (info.status === "ABSENT") return { text: "absent", tone: "bad", symbol: "×" };
   if (info.status === "LEFT") return { text: "left", tone: "muted", symbol: "–" };
+  if (info.out_of_reach) return { text: "out of reach", tone: "bad", symbol: "×" };
   if (info.status === "SUSPECT") return { text: "suspect", tone: "warn", symbol: "?" };
   if (info.labels.paused) return { text: "paused", tone: "muted", symbol: "–" };
   if (info.labels.drained) return { text: "drained", tone: "muted", symbol: "–" };

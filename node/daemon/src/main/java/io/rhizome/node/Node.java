@@ -291,6 +291,7 @@ public final class Node implements AutoCloseable {
             cluster.advertisement,
             cluster.membership,
             cluster.members,
+            cluster.channels::isOutOfReach,
             requests.serving,
             requests.local.executor(),
             this::problems,

@@ -207,7 +207,7 @@ public final class NodesCommand implements Callable<Integer> {
   /** The status, with the time when a node that is away was last seen. */
   private static String statusWithTime(NodeInfo info) {
     if (NodeChoice.isUp(info)) {
-      return status(info);
+      return status(info) + (info.getOutOfReach() ? ", out of reach" : "");
     }
     long seen = info.getLastSeenMillis();
     if (seen == 0) {
@@ -233,7 +233,8 @@ public final class NodesCommand implements Callable<Integer> {
     long micros = info.getRttMicros();
     String time = info.getSelf() || micros < 0 ? "" : millis(micros);
     if (!info.getVia().isEmpty()) {
-      return (time + " via " + info.getVia()).trim();
+      String further = info.getWayCount() > 1 ? " +" + (info.getWayCount() - 1) : "";
+      return (time + " via " + info.getVia() + further).trim();
     }
     return info.getRelaysCount() > 0 ? (time + " dial-out").trim() : time;
   }

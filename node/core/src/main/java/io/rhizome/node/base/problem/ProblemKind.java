@@ -76,7 +76,10 @@ public enum ProblemKind {
       "the background traffic of a priced site has exceeded its [budget](links.md#the-budget) for half an hour"),
   LINK_BROKEN(
       Severity.WARNING,
-      "for 30 s, a node has reached another only through a third, or on connections that the other opens"),
+      "for 30 s, a node has reached another only through relays although they had a link, or on connections that the other opens"),
+  WAY_ENDS(
+      Severity.WARNING,
+      "for 30 s, no permitted [way](paths.md#where-a-way-ends) of up to eight links has led to a member"),
   LINK_BLOCKED(
       Severity.WARNING,
       "a node has answered gossip for 30 s, while no path has carried a call to it"),

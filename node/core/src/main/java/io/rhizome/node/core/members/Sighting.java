@@ -5,7 +5,10 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +38,19 @@ public record Sighting(
         Presence.of(member.status()),
         member.incarnation(),
         member.status().usable() ? nowMillis : 0,
-        member.state(),
+        lastingState(member),
         List.of());
+  }
+
+  /** Leaves out the list of links, which changes too often to be saved. */
+  private static NodeState lastingState(Member member) {
+    NodeState state = member.state();
+    if (!state.labels().containsKey(LinkList.LABEL)) {
+      return state;
+    }
+    SortedMap<String, String> labels = new TreeMap<>(state.labels());
+    labels.remove(LinkList.LABEL);
+    return state.withLabels(labels);
   }
 
   /** The models that the member has or had, but does not offer now. */
@@ -73,7 +87,12 @@ public record Sighting(
       seen = presence.isPresent() ? previousMillis : seenMillis;
     }
     return new Sighting(
-        id, Presence.of(member.status()), member.incarnation(), seen, member.state(), missing);
+        id,
+        Presence.of(member.status()),
+        member.incarnation(),
+        seen,
+        lastingState(member),
+        missing);
   }
 
   /** Gives up on the models that a member has not advertised again in time. */

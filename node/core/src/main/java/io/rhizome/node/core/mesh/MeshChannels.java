@@ -16,6 +16,7 @@ import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +60,7 @@ public final class MeshChannels implements AutoCloseable {
   private final EventLoops loops;
   private final LinkProfiles links;
   private final PathDriver driver;
+  private volatile Map<NodeId, String> deadEnds = Map.of();
 
   public MeshChannels(
       EventLoops loops,
@@ -88,27 +91,48 @@ public final class MeshChannels implements AutoCloseable {
   /**
    * The path to a peer, for an operator.
    *
-   * @param relay the name of the third node on it; empty if there is none
+   * @param relays the third nodes on it, in order
    * @param reason empty if the peer has no other address, and no fault
    */
-  public record PathText(String path, String relay, String reason) {
+  public record PathText(String path, List<NodeId> relays, String reason, boolean outOfReach) {
     /** Stands for this node, and for one that is away. */
-    public static final PathText NONE = new PathText("", "", "");
+    public static final PathText NONE = new PathText("", List.of(), "", false);
+  }
+
+  /**
+   * Names the members that no permitted way reaches, each with the reason. Calls still try them.
+   */
+  public void setDeadEnds(Map<NodeId, String> reasons) {
+    deadEnds = Map.copyOf(reasons);
+  }
+
+  /** True if no permitted way reaches a member, or probes have failed on all its paths. */
+  public boolean isOutOfReach(NodeId node) {
+    return deadEnds.containsKey(node) || paths().isBlocked(node);
   }
 
   /** Describes the path that a call to a node takes now. */
   public PathText describePath(NodeId node) {
+    return describePath(node, relay -> true);
+  }
+
+  /** Describes the path of a call that may pass only some relays. */
+  public PathText describePath(NodeId node, Predicate<NodeId> mayRelay) {
     MembershipView view = driver.view();
     Member peer = view.members().get(node);
     if (peer == null || !peer.status().usable() || node.equals(view.self())) {
       return PathText.NONE;
     }
-    PathReport report = paths().report(driver.nanos(), view, peer);
-    NodeId hop = report.path().firstHop();
+    String deadEnd = deadEnds.get(node);
+    if (deadEnd != null) {
+      return new PathText("none", List.of(), deadEnd, true);
+    }
+    PathReport report = paths().report(driver.nanos(), view, peer, mayRelay);
     return new PathText(
         report.describePath(view, links.tunnels()),
-        hop.equals(node) || hop.equals(view.self()) ? "" : PeerPaths.nameOf(view, hop),
-        report.describeReason(view));
+        report.path().relays(view.self()),
+        report.describeReason(view),
+        isOutOfReach(node));
   }
 
   /** The choice among a member's addresses that gossip uses. */

@@ -4,7 +4,9 @@ package io.rhizome.node.core.mesh;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.outbound.Tunnels;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,7 @@ public record PathReport(
     long lastedNanos) {
   /** How well a peer is reached. */
   public enum State {
-    /** Calls take a direct path, or a relay to a peer that can only dial out. */
+    /** Calls take a direct path, a faster way, or a relay to a peer that can only dial out. */
     USUAL,
     /** The direct paths are broken, and calls go around them. */
     DETOUR,
@@ -33,15 +35,14 @@ public record PathReport(
     BLOCKED
   }
 
-  /** Describes the path for an operator, as in {@code via node-2}. */
+  /** Describes the path for an operator, as in {@code via node-2, node-3}. */
   public String describePath(MembershipView view, Tunnels tunnels) {
     Endpoint address = path.address();
     if (address != null) {
       return (tunnels.isTunnelled(address) ? "proxy to " : "direct to ") + address;
     }
-    return path.firstHop().equals(view.self())
-        ? "dialled by the peer"
-        : "via " + PeerPaths.nameOf(view, path.firstHop());
+    List<NodeId> relays = path.relays(view.self());
+    return relays.isEmpty() ? "dialled by the peer" : "via " + PeerPaths.namesOf(view, relays);
   }
 
   /** Says why calls take this path; empty if it is the peer's only address, and has no fault. */
@@ -64,7 +65,7 @@ public record PathReport(
       return failure;
     }
     if (!path.isDirect()) {
-      return "only a helper gets answers to gossip";
+      return state == State.USUAL ? "faster than the direct link" : "no direct link works";
     }
     int addresses = MemberAddresses.mesh(peer.state()).size();
     if (addresses == 1) {

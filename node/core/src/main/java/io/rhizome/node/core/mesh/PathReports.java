@@ -35,9 +35,10 @@ final class PathReports {
             : null;
     boolean around = !best.isDirect() && !peer.relaying().dialsOutOnly();
     if (state == null || failure == null) {
+      boolean shortcut = ranking.ways().lead() && PeerPaths.hasAnswered(peer);
       return new PathReport(
           best,
-          around ? State.DETOUR : State.USUAL,
+          around && !shortcut ? State.DETOUR : State.USUAL,
           null,
           null,
           helpedNanos == null ? 0 : nowNanos - helpedNanos);

@@ -13,6 +13,7 @@ import io.rhizome.node.core.mesh.PeerState.SettledPaths;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,8 @@ public final class PathTable {
 
   /** The members that gossip reaches only through a helper, each with the time since when. */
   private final Map<NodeId, Long> helpedSinceNanos = new HashMap<>();
+
+  private final Map<PathFault, Long> failures = new EnumMap<>(PathFault.class);
 
   /** A probe to start now. Its result goes to {@link #onProbed}. */
   public record Probe(PeerPath path, long startedNanos, boolean padded) {}
@@ -313,8 +316,16 @@ public final class PathTable {
 
   /** Records that a connection could not be made, broke, or fell silent. */
   public synchronized void onFailed(long nowNanos, PeerPath path, PathFault fault) {
+    if (!hasFailed(path)) {
+      failures.merge(fault, 1L, Long::sum);
+    }
     state(nowNanos, path.peer()).onFailed(nowNanos, path, fault);
     reportToWays(nowNanos, path);
+  }
+
+  /** Counts how often a path that calls used has begun to fail with a fault. */
+  public synchronized long countFailures(PathFault fault) {
+    return failures.getOrDefault(fault, 0L);
   }
 
   /** Records the late answer to a ping. */
@@ -471,14 +482,20 @@ public final class PathTable {
   }
 
   /** Describes the path that a call to a peer takes now. */
-  public synchronized PathReport report(long nowNanos, MembershipView view, Member peer) {
+  public PathReport report(long nowNanos, MembershipView view, Member peer) {
+    return report(nowNanos, view, peer, relay -> true);
+  }
+
+  synchronized PathReport report(
+      long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     PeerState state = peers.get(peer.id());
     // Gossip rarely probes across a metered link, so its news may be old.
     Long sinceNanos =
         state == null && !links.apply(peer.id()).isMetered()
             ? helpedSinceNanos.get(peer.id())
             : null;
-    return PathReports.of(nowNanos, peer, ranking(nowNanos, view, peer), state, sinceNanos);
+    return PathReports.of(
+        nowNanos, peer, ranking(nowNanos, view, peer, mayRelay), state, sinceNanos);
   }
 
   /** Describes the peers that are not reached as usual, in the order of their ids. */

@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,6 +127,11 @@ public final class PeerPaths {
     return view.member(id)
         .map(member -> member.state().labels().get("name"))
         .orElse(id.shortName());
+  }
+
+  /** Returns the names of nodes, separated by commas. */
+  public static String namesOf(MembershipView view, List<NodeId> ids) {
+    return ids.stream().map(id -> nameOf(view, id)).collect(Collectors.joining(", "));
   }
 
   public static String siteOf(Member member) {

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.ways.LinkList;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Presence;
@@ -81,11 +82,16 @@ final class MeshListings {
             // Gossip may tell of a member before its labels arrive.
             .putAllLabels(admitted.labels())
             .putAllLabels(member.state().labels())
+            .removeLabels(LinkList.LABEL)
             .setRttMicros(
                 member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
             .addAllRelays(PeerPaths.relayNames(view, member.id()))
             .setSelf(member.id().equals(view.self()));
-    info.setVia(path.relay()).setPath(path.path()).setPathReason(path.reason());
+    info.setPath(path.path()).setPathReason(path.reason()).setOutOfReach(path.outOfReach());
+    path.relays().forEach(relay -> info.addWay(relay.toString()));
+    if (!path.relays().isEmpty()) {
+      info.setVia(PeerPaths.nameOf(view, path.relays().get(0)));
+    }
     if (known != null) {
       Load load = known.load();
       info.setInFlight(load.inFlight())

@@ -11,6 +11,7 @@ import io.rhizome.node.request.ingress.RequestHints;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Estimate;
 import io.rhizome.scheduler.Explanation;
@@ -27,7 +28,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Explains how a request would be routed. Thread-safe. */
@@ -39,7 +41,7 @@ public final class RouteExplainer {
   private final NodeId self;
   private final String region;
   private final EventLoops loops;
-  private final Function<NodeId, MeshChannels.PathText> paths;
+  private final BiFunction<NodeId, Predicate<NodeId>, MeshChannels.PathText> paths;
 
   /**
    * Creates an explainer.
@@ -52,7 +54,7 @@ public final class RouteExplainer {
       NodeId self,
       String region,
       EventLoops loops,
-      Function<NodeId, MeshChannels.PathText> paths) {
+      BiFunction<NodeId, Predicate<NodeId>, MeshChannels.PathText> paths) {
     this.paths = paths;
     this.loops = loops;
     this.serving = serving;
@@ -124,7 +126,7 @@ public final class RouteExplainer {
     if (request.work() > Cost.ROW_WORK) {
       serving.sharers(request).forEach(id -> response.addSharedBy(serving.view().nameOf(id)));
     }
-    explanation.holders().forEach(holder -> response.addHolders(describe(holder)));
+    explanation.holders().forEach(holder -> response.addHolders(describe(request, holder)));
     explanation
         .changes()
         .forEach(
@@ -160,11 +162,13 @@ public final class RouteExplainer {
         : "continues on " + others + ", if it is plain text and the chat template continues a turn";
   }
 
-  private ExplainedHolder describe(Explanation.Holder holder) {
+  private ExplainedHolder describe(Request request, Explanation.Holder holder) {
     NodeView node = holder.node();
     Estimate estimate = holder.estimate();
     long age = node.loadAgeNanos();
-    MeshChannels.PathText path = paths.apply(node.id());
+    ClusterView view = serving.view(request);
+    MeshChannels.PathText path =
+        paths.apply(node.id(), relay -> view.rules(request).objectionToPass(view, relay) == null);
     return ExplainedHolder.newBuilder()
         .setNodeId(node.id().toString())
         .setName(serving.view().nameOf(node.id()))

@@ -2,11 +2,14 @@
 package io.rhizome.node.features.batch;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.resources.Places;
@@ -49,6 +52,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +67,8 @@ import org.slf4j.LoggerFactory;
 public final class JobsFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(JobsFeature.class);
   private static final Duration ITEM_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int MAX_NAMED_NODES = 3;
   private static final long JOB_BYTES = 1L << 30;
 
   private final boolean enabled;
@@ -297,14 +303,30 @@ public final class JobsFeature implements Feature {
                   problems.add(
                       ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
       site.warning()
-          .ifPresent(
-              fault ->
-                  problems.add(
-                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(fault.message(), fault.remedy())));
+          .ifPresent(fault -> problems.add(storeProblem(fault, membership.get(), peers::isOfSite)));
       unwrittenSummary.get().ifPresent(problems::add);
       lateJobs.get().ifPresent(problems::add);
     }
     return problems;
+  }
+
+  /** Ignite has connections of its own, which pass no relay. */
+  static Problem storeProblem(StoreFault fault, MembershipView view, Predicate<NodeId> isOfSite) {
+    List<NodeId> relayed =
+        view.members().values().stream()
+            .filter(member -> member.reachability() instanceof Reachability.Via)
+            .map(Member::id)
+            .filter(isOfSite)
+            .limit(MAX_NAMED_NODES)
+            .toList();
+    return relayed.isEmpty()
+        ? ProblemKind.JOBS_UNAVAILABLE.ofThisNode(fault.message(), fault.remedy())
+        : ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
+            fault.message()
+                + "; the store needs direct links, and only relays lead to "
+                + PeerPaths.namesOf(view, relayed),
+            "link all nodes of the site directly, or give each group that is linked a site of its own; otherwise "
+                + fault.remedy());
   }
 
   private static Problem summaryProblem(JobsContext node, String fault) {

@@ -18,6 +18,7 @@ import io.rhizome.v1.StatusResponse;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The status that a node reports to operators. Thread-safe. */
@@ -27,6 +28,7 @@ public final class NodeStatus {
   private final NodeAdvertisement advertisement;
   private final Membership membership;
   private final KnownMembers members;
+  private final Predicate<NodeId> isOutOfReach;
   private final Serving serving;
   private final LocalExecutor executor;
   private final Supplier<List<Problem>> problems;
@@ -38,6 +40,7 @@ public final class NodeStatus {
       NodeAdvertisement advertisement,
       Membership membership,
       KnownMembers members,
+      Predicate<NodeId> isOutOfReach,
       Serving serving,
       LocalExecutor executor,
       Supplier<List<Problem>> problems,
@@ -47,6 +50,7 @@ public final class NodeStatus {
     this.advertisement = advertisement;
     this.membership = membership;
     this.members = members;
+    this.isOutOfReach = isOutOfReach;
     this.serving = serving;
     this.executor = executor;
     this.problems = problems;
@@ -62,6 +66,7 @@ public final class NodeStatus {
     long usable =
         view.members().values().stream()
             .filter(member -> member.status().usable() && !members.far().isUnlisted(member.id()))
+            .filter(member -> !isOutOfReach.test(member.id()))
             .count();
     return StatusResponse.newBuilder()
         .setNodeId(id.toString())

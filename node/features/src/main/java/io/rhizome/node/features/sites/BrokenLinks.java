@@ -50,6 +50,7 @@ final class BrokenLinks {
     String here = PeerPaths.nameOf(view, view.self());
     String there = PeerPaths.nameOf(view, peer.id());
     String subject = here.compareTo(there) < 0 ? here + "/" + there : there + "/" + here;
+    List<NodeId> relays = report.path().relays(view.self());
     boolean lasts = report.lastedNanos() >= LASTING_NANOS;
     boolean gossips = !(peer.reachability() instanceof Reachability.None);
     if (report.state() == PathReport.State.STALLED
@@ -69,12 +70,14 @@ final class BrokenLinks {
               "",
               "node %s gossips, but takes no calls from node %s; %s"
                   .formatted(there, here, report.describeReason(view)),
-              OPEN_PORTS));
+              relays.isEmpty()
+                  ? OPEN_PORTS
+                  : OPEN_PORTS + ", or those on the way via " + PeerPaths.namesOf(view, relays)));
     }
     boolean hidden =
         view.member(view.self()).filter(self -> !self.relaying().dialsOutOnly()).isEmpty();
     if (report.state() == PathReport.State.DETOUR && lasts && !hidden) {
-      NodeId hop = report.path().firstHop();
+
       return Optional.of(
           ProblemKind.LINK_BROKEN.of(
               subject,
@@ -84,9 +87,10 @@ final class BrokenLinks {
                       here,
                       there,
                       peer.state().mesh(),
-                      hop.equals(view.self())
+                      relays.isEmpty()
                           ? "use connections that the other opens"
-                          : "pass through node " + PeerPaths.nameOf(view, hop)),
+                          : (relays.size() == 1 ? "pass through node " : "pass through nodes ")
+                              + PeerPaths.namesOf(view, relays)),
               OPEN_PORTS));
     }
     return Optional.empty();

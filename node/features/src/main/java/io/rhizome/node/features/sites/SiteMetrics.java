@@ -75,19 +75,19 @@ public final class SiteMetrics implements MultiCollector {
         watts.build());
   }
 
-  private static CounterSnapshot.Builder counter(String name, String help) {
+  static CounterSnapshot.Builder counter(String name, String help) {
     return CounterSnapshot.builder().name(name).help(help);
   }
 
-  private static GaugeSnapshot.Builder gauge(String name, String help) {
+  static GaugeSnapshot.Builder gauge(String name, String help) {
     return GaugeSnapshot.builder().name(name).help(help);
   }
 
-  private static CounterDataPointSnapshot count(Labels labels, Number value) {
+  static CounterDataPointSnapshot count(Labels labels, Number value) {
     return CounterDataPointSnapshot.builder().labels(labels).value(value.doubleValue()).build();
   }
 
-  private static GaugeDataPointSnapshot level(Labels labels, Number value) {
+  static GaugeDataPointSnapshot level(Labels labels, Number value) {
     return GaugeDataPointSnapshot.builder().labels(labels).value(value.doubleValue()).build();
   }
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.features.sites;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -11,6 +12,7 @@ import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -21,6 +23,8 @@ public final class SitesFeature implements Feature {
   private final LocalInventory inventory;
   private final LinkUsageExchange exchange;
   private final LinkProbes probes;
+  private final WayEnds wayEnds;
+  private final Predicate<NodeId> isAdmitted;
   private final LongSupplier nanoClock;
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
@@ -63,6 +67,15 @@ public final class SitesFeature implements Feature {
     probes = new LinkProbes(channels, node.membership());
     nanoClock = node.runtime()::nanos;
     node.every(SiteMonitor.TICK, () -> classify(node));
+    wayEnds = new WayEnds(node.routing()::objectionToRelay);
+    isAdmitted = id -> node.enrolled().current().revoked(id).isEmpty();
+    node.every(SiteMonitor.TICK, this::reviewWays);
+  }
+
+  private void reviewWays() {
+    MembershipView view = membership.get();
+    channels.setDeadEnds(
+        wayEnds.review(nanoClock.getAsLong(), view, channels.paths().ways().graph(view)));
   }
 
   private void classify(SitesContext node) {
@@ -87,13 +100,21 @@ public final class SitesFeature implements Feature {
   @Override
   public void addMetrics(PrometheusMeterRegistry registry) {
     registry.getPrometheusRegistry().register(new SiteMetrics(site, inventory));
+    registry.getPrometheusRegistry().register(new PathMetrics(channels, membership, nanoClock));
   }
 
   @Override
   public List<Problem> problems() {
     MembershipView view = membership.get();
+    long nowNanos = nanoClock.getAsLong();
     List<Problem> links =
-        BrokenLinks.problems(view, channels.paths().troubles(nanoClock.getAsLong(), view));
-    return Stream.of(inventory.problems(site), links).flatMap(List::stream).toList();
+        BrokenLinks.problems(
+            view,
+            channels.paths().troubles(nowNanos, view).stream()
+                .filter(report -> !wayEnds.isUsualWay(report))
+                .toList());
+    return Stream.of(inventory.problems(site), links, wayEnds.problems(nowNanos, view, isAdmitted))
+        .flatMap(List::stream)
+        .toList();
   }
 }

@@ -39,6 +39,7 @@ public final class ExpectedOutages {
           ProblemKind.LINK_BROKEN,
           ProblemKind.LINK_BLOCKED,
           ProblemKind.LINK_STALLED,
+          ProblemKind.WAY_ENDS,
           ProblemKind.PROXY_FAILING,
           ProblemKind.POLICY_OLD,
           ProblemKind.MODEL_SHORT,
