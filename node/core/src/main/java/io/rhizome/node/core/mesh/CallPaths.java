@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -49,6 +50,9 @@ final class CallPaths implements FailoverCall.Paths {
   private OptionalLong unansweredSinceNanos = OptionalLong.empty();
 
   private int reopenings;
+
+  /** True once a reset has given a path a second try. */
+  private boolean retriedAfterReset;
 
   /** The connection of the latest attempt, and the time at which the attempt began. */
   private @Nullable PeerConnection connection;
@@ -280,6 +284,14 @@ final class CallPaths implements FailoverCall.Paths {
       return;
     }
     PathFault fault = PathFault.of(status);
+    // The peer may have closed the connection while its link was down. A new one then works.
+    if (!retriedAfterReset
+        && fault == PathFault.REFUSED
+        && status.getCause() instanceof IOException
+        && failed.hasBeenSilentSince(startedNanos)) {
+      retriedAfterReset = true;
+      tried.remove(path);
+    }
     if (path.isDirect()
         && fault == PathFault.UNREACHABLE
         && (unanswered == null || unanswered.equals(path))) {

@@ -197,6 +197,12 @@ final class PeerConnection implements PathWatch {
     return readNanos - madeNanos > 0 ? Math.max(0, nowNanos - readNanos) : Long.MAX_VALUE;
   }
 
+  /** True if bytes arrived before a time, and none since. */
+  boolean hasBeenSilentSince(long nanos) {
+    long readNanos = readNanos();
+    return readNanos - madeNanos > 0 && nanos - readNanos >= 0;
+  }
+
   boolean isReady() {
     return channel.getState(false) == ConnectivityState.READY;
   }

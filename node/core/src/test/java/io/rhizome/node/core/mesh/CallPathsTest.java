@@ -103,6 +103,44 @@ class CallPathsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void connectsOnceMoreIfAConnectionThatHadWorkedIsReset(boolean worked, @TempDir Path dir)
+      throws Exception {
+    try (GossipMembers nodes = new GossipMembers(dir, 1);
+        EventLoops loops = NodeRuntime.system().eventLoops(1);
+        ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Endpoint address = new Endpoint(peer.getInetAddress().getHostAddress(), peer.getLocalPort());
+      MembershipView pair =
+          RelayViews.view(member(id(1), "a", ADDRESS), member(id(2), "b", address));
+      try (PathDriver driver =
+          new PathDriver(
+              loops,
+              new MeshTls(nodes.identity(0), nodes.enrolled()),
+              () -> pair,
+              1 << 20,
+              TestLinks.none())) {
+        PeerConnection old =
+            Objects.requireNonNull(
+                driver.pool().get(driver.nanos(), PeerPath.direct(id(2), address), Lane.CONTROL));
+        var unused = old.channel().getState(true);
+        CallPaths paths =
+            new CallPaths(
+                driver, id(2), Lane.CONTROL, CallOptions.DEFAULT, new AttemptPath(), RelayRule.ANY);
+        int attempts = 0;
+        try (Socket accepted = peer.accept()) {
+          if (worked) {
+            sendAByte(accepted, old);
+          }
+          for (; attempts < 9 && paths.next(() -> {}) != null; attempts++) {
+            paths.onFailed(Status.UNAVAILABLE.withCause(new IOException("Connection reset")));
+          }
+        }
+        assertThat(attempts).isEqualTo(worked ? 2 : 1);
+      }
+    }
+  }
+
   /** TLS waits for the five bytes of a record's header, so four leave the connection open. */
   private static void sendAByte(Socket accepted, PeerConnection connection) throws IOException {
     long before = connection.readNanos();
