@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * <p>The requests of a batch slow each other: a prefill stalls all answers, and each context
  * lengthens all steps. Both grow with the prompts, so each request in flight adds a share of the
  * usual time to a first token. A prefill that repeats what another engine has cached is charged for
- * each of them too. The two weights were tuned on the first halves of Mooncake's and Azure's
+ * each of them too. The weights were tuned on the first halves of Mooncake's and Azure's
  * conversation traces.
  *
  * <p>Two rules come before the time. An engine that must push a model with a running request out of
@@ -58,6 +58,9 @@ public final class FirstFinish implements Router {
 
   /** The cost of a repeated prefill for each request in flight, in times of that prefill. */
   private static final double STALL_WEIGHT = 3;
+
+  /** The most unseen requests, in standard deviations of a Poisson count of those in flight. */
+  private static final double BURST_WEIGHT = 3;
 
   private final FirstToken firstToken = new FirstToken();
   private final SlotTrials trials = new SlotTrials();
@@ -96,7 +99,7 @@ public final class FirstFinish implements Router {
     if (engines.isEmpty()) {
       return firstToken.route(request, view, random);
     }
-    List<Choice> choices = assess(all, engines, prefills);
+    List<Choice> choices = assess(all, engines, prefills, random);
     Choice best = best(all, choices, random);
     return all.choose(
         best.engine().node(),
@@ -165,7 +168,8 @@ public final class FirstFinish implements Router {
             told.preferred());
   }
 
-  private List<Choice> assess(Candidates all, List<Engine> engines, Map<NodeId, Prefill> prefills) {
+  private List<Choice> assess(
+      Candidates all, List<Engine> engines, Map<NodeId, Prefill> prefills, RandomGenerator random) {
     Request request = all.request();
     NodeId self = all.view().self();
     ForecastComparison comparison = new ForecastComparison();
@@ -195,10 +199,19 @@ public final class FirstFinish implements Router {
           && trials.isDue(all.view().nowNanos(), request.model(), node, mostRunning)) {
         nanos -= Math.max(0, node.load().queueNanos() - node.load().serviceNanos());
       }
+      nanos += crowdingNanos * unseenRequests(node.load(), random);
       boolean untried = servedHere && firstToken.isUnmeasuredPeer(request, node, self, prefills);
       choices.add(new Choice(engine, rank(engine, untried), nanos));
     }
     return choices;
+  }
+
+  /**
+   * Draws the requests that other entry nodes send at this moment. They all see the same loads, so
+   * without chance a burst would go to one engine.
+   */
+  private static double unseenRequests(Load load, RandomGenerator random) {
+    return BURST_WEIGHT * Math.sqrt(Math.max(0, load.inFlight() - 1)) * random.nextDouble();
   }
 
   /** Returns the median of the measured engines, which one very slow engine does not move. */

@@ -126,6 +126,16 @@ class FirstFinishTest {
   }
 
   @Test
+  void spreadsABurstOverBatchesThatAreAboutEquallyFull() {
+    engine(DESKTOP, speed(true, 2, 20));
+    engine(LAPTOP, speed(true, 2, 20));
+    report(DESKTOP, new Load(10, 64, 0, 100 * MILLI));
+    report(LAPTOP, new Load(11, 64, 0, 100 * MILLI));
+
+    assertThat(chosenAt(THIRD)).containsExactly(DESKTOP, LAPTOP);
+  }
+
+  @Test
   void ignoresSmallDifferencesOfSpeed() {
     engine(DESKTOP, speed(true, 2, 20), 1, 100 * MILLI);
     engine(LAPTOP, speed(true, 2, 28));

@@ -95,6 +95,7 @@ final class RulesRow {
         Study.run(
             checkout, scale, arguments(name, List.of(rules.get(best), Routers.ENGINE_DEFAULT)));
     double ratio = paired.mean(1, MEAN) / paired.mean(0, MEAN);
+    System.out.printf("  %s: %.3f times the best rule%n", name, ratio);
     readings
         .with(name + ": best_rule_ms", paired.mean(0, MEAN))
         .with(name + ": first_finish_ms", paired.mean(1, MEAN))
