@@ -255,6 +255,15 @@ final class GuidesIT {
               return repeat("rhizome site ls", "degraded");
             })
         .before("^rhizome mesh replace-ca", command -> type("wait $!"))
+        .before(
+            "^rhizome policy recover",
+            command -> {
+              for (Terminal machine : office) {
+                machine.type("kill $!; wait $!; rm -rf node/policy/raft");
+              }
+              startAt(office, "rhizome up node &");
+              return repeat("rhizome policy status || true", "have no log");
+            })
         .insteadOf(
             "^sudo rhizome join",
             command -> {

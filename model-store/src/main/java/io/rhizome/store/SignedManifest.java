@@ -68,6 +68,17 @@ public final class SignedManifest {
         id);
   }
 
+  /** Returns the bytes to sign for a release's id. */
+  public static byte[] signedBytesOfRelease(Digest id) {
+    return signedBytes(RELEASE_CONTEXT, id);
+  }
+
+  /** Returns the id with which the signed bytes of a manifest end. Pads a shorter message. */
+  public static Digest idIn(byte[] signedBytes) {
+    int start = Math.max(0, signedBytes.length - Digest.BYTES);
+    return Digest.of(Arrays.copyOfRange(signedBytes, start, start + Digest.BYTES));
+  }
+
   private static byte[] signedBytes(byte[] context, Digest id) {
     byte[] message = Arrays.copyOf(context, context.length + Digest.BYTES);
     System.arraycopy(id.bytes(), 0, message, context.length, Digest.BYTES);

@@ -28,6 +28,7 @@ import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
 import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.identity.revocations.RevokingStore;
+import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -40,8 +41,10 @@ import io.rhizome.node.features.quorum.ProtectionAdvice;
 import io.rhizome.node.features.quorum.QuorumConfig;
 import io.rhizome.node.features.quorum.QuorumDependencies;
 import io.rhizome.node.features.quorum.QuorumMember;
+import io.rhizome.node.features.quorum.RecoveryStart;
 import io.rhizome.node.features.quorum.VoterDirectory;
 import io.rhizome.node.features.quorum.VoterLinks;
+import io.rhizome.node.features.quorum.peers.EpochExchangeService;
 import io.rhizome.node.features.quorum.peers.FeedPace;
 import io.rhizome.node.features.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.features.quorum.peers.GrpcPolicySource;
@@ -256,6 +259,12 @@ final class PolicyWiring {
     quorum.keepCopy(voting, image);
   }
 
+  private PolicyImage policyForRecovery(NodeId caller) {
+    return votingRights.accepts(caller)
+        ? farAdmissions.addTo(trustedPolicy()).select(key -> true)
+        : PolicyImage.EMPTY;
+  }
+
   private PolicyImage trustedPolicy() {
     return quorum.store().image();
   }
@@ -272,10 +281,7 @@ final class PolicyWiring {
   private Epochs openEpochs() throws IOException {
     return new Epochs(
         cluster.meshId,
-        epoch ->
-            cluster.enrolled.isOperator(epoch.operator())
-                && cluster.enrolled.verify(
-                    epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray()),
+        epoch -> cluster.enrolled.current().trust().accepts(epoch),
         PolicyCopyFile.epochIn(cluster.state.in("policy")));
   }
 
@@ -412,7 +418,7 @@ final class PolicyWiring {
 
   DeliveredPolicy delivered() {
     return new DeliveredPolicy(
-        cluster.meshId, quorum, epochs, cluster.enrolled, verifier, excerpts, this::takesExcerpt);
+        cluster.meshId, quorum, epochs, verifier, excerpts, this::takesExcerpt);
   }
 
   PolicyFeature feature() {
@@ -434,6 +440,13 @@ final class PolicyWiring {
         store,
         first::isAwaited,
         epochs,
+        new RecoveryStart(
+            quorum,
+            verifier,
+            revocations::current,
+            new GrpcEpochExchange(cluster.peers, epochs, blocking)::fetchPolicy),
+        new EpochExchangeService(
+            epochs, quorum.store()::status, this::policyForRecovery, cluster.blocking),
         voters,
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
@@ -443,9 +456,17 @@ final class PolicyWiring {
         founder,
         cluster.members,
         () ->
-            Stream.concat(
-                    refused.problem().stream(),
-                    ProtectionAdvice.of(store, cluster.membership.get()).stream())
+            Stream.of(
+                    refused.problem(),
+                    quorum.lostLog(
+                        () ->
+                            cluster.members.all().stream()
+                                .filter(member -> member.id().equals(cluster.id))
+                                .map(KnownMember::name)
+                                .findFirst()
+                                .orElse(cluster.id.shortName())),
+                    ProtectionAdvice.of(store, cluster.membership.get()))
+                .flatMap(Optional::stream)
                 .toList());
   }
 }

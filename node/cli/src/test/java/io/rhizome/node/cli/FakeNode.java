@@ -136,7 +136,8 @@ public final class FakeNode {
                     voter -> false,
                     policy,
                     new PolicyRecoveryPort(
-                        () -> Optional.ofNullable(epoch), (order, force) -> recover(order)),
+                        () -> Optional.ofNullable(epoch),
+                        (order, force, newerFrom) -> recover(order)),
                     () -> false))
             .addService(
                 new JobService(

@@ -25,6 +25,7 @@ public final class Epochs {
   private final ImageFile file;
   private final List<Consumer<EpochStatement>> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable EpochStatement current;
+  private volatile String unproven = "";
 
   /** The relation of a peer's epoch to this node's, after this node has processed it. */
   public enum Standing {
@@ -70,6 +71,11 @@ public final class Epochs {
     return current().map(PolicyCodec::encode).orElse(new byte[0]);
   }
 
+  /** Returns the label of the last newer epoch whose signer was not trusted; empty if none. */
+  public String unproven() {
+    return unproven;
+  }
+
   /** Adds a listener for newer statements. It runs on the thread that learned the statement. */
   public void onNewer(Consumer<EpochStatement> listener) {
     listeners.add(listener);
@@ -82,6 +88,11 @@ public final class Epochs {
 
   /** Processes a peer's {@link #encoded} statement. */
   public Standing learnEpoch(byte[] encoded) {
+    return learnEpoch(encoded, any -> false);
+  }
+
+  /** Processes a peer's statement that came with a proof of its signer. */
+  public Standing learnEpoch(byte[] encoded, Predicate<EpochStatement> proven) {
     if (Arrays.equals(encoded, encoded())) {
       return Standing.SAME;
     }
@@ -89,7 +100,7 @@ public final class Epochs {
       return Standing.OLDER;
     }
     try {
-      return learnEpoch(PolicyCodec.epoch(encoded));
+      return learnEpoch(PolicyCodec.epoch(encoded), proven);
     } catch (IllegalArgumentException e) {
       return Standing.UNPROVEN;
     }
@@ -97,9 +108,21 @@ public final class Epochs {
 
   /** Adopts a statement if it is newer and valid. */
   public Standing learnEpoch(EpochStatement received) {
+    return learnEpoch(received, any -> false);
+  }
+
+  /** Adopts a statement if it is newer, and valid or proven by what came with it. */
+  public Standing learnEpoch(EpochStatement received, Predicate<EpochStatement> proven) {
     EpochStatement before = current;
-    if ((before == null || received.supersedes(before)) && !isAuthentic(received)) {
-      log.warn("no operator of this mesh signed epoch {}: ignoring it", received.label());
+    if ((before == null || received.supersedes(before))
+        && !isAuthentic(received)
+        && !(received.mesh().equals(mesh) && proven.test(received))) {
+      if (!unproven.equals(received.label())) {
+        unproven = received.label();
+        log.info(
+            "no operator that this node knows signed epoch {}: ignoring it until a peer proves its signer",
+            received.label());
+      }
       return Standing.UNPROVEN;
     }
     synchronized (this) {
@@ -114,6 +137,7 @@ public final class Epochs {
         return Standing.UNPROVEN;
       }
       current = received;
+      unproven = "";
     }
     log.warn(
         "policy begins epoch {}: operator {} declared its voters lost; node {} is the only voter",

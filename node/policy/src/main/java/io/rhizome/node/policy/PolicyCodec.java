@@ -257,7 +257,9 @@ public final class PolicyCodec {
     long version = in.readLong();
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     // The marks of an excerpt count against no limit.
-    for (int left = count(in, PolicyLimits.MAX_RESOURCES + 2); left > 0; left--) {
+    for (int left = count(in, PolicyLimits.MAX_RESOURCES + RevocationRoom.MAX_RESOURCES + 2);
+        left > 0;
+        left--) {
       ResourceKey key = key(in);
       long changed = in.readLong();
       String body = text(in, PolicyLimits.MAX_BODY_BYTES);

@@ -160,7 +160,9 @@ public final class PolicyMachine {
   private static void requireRoomForOrigins(PolicyImage held, PolicyImage next, Proposal proposal)
       throws PolicyException {
     long bytes = Origins.estimatedBytes(next.origins());
-    if (bytes > PolicyLimits.MAX_ORIGINS_BYTES
+    if (bytes
+            > PolicyLimits.MAX_ORIGINS_BYTES
+                + RevocationRoom.in(next.snapshot().resources(), List.of()).originsBytes()
         && !proposal.isEndorsement()
         && proposal.changes().stream().allMatch(change -> change.body() != null)
         && bytes > Origins.estimatedBytes(held.origins())) {
@@ -230,8 +232,9 @@ public final class PolicyMachine {
   }
 
   private @Nullable String tooLarge(Proposal proposal) {
-    long resourcesAfter = resources.size();
-    long bytesAfter = stateBytes;
+    RevocationRoom room = RevocationRoom.in(resources, proposal.changes());
+    long resourcesAfter = (long) resources.size() - room.resources();
+    long bytesAfter = stateBytes - room.stateBytes();
     for (Change change : proposal.changes()) {
       long size = bytes(change.body());
       if (size > PolicyLimits.MAX_BODY_BYTES) {

@@ -215,7 +215,7 @@ public final class Departure {
           && Files.exists(own)
           && Files.isSameFile(file, own)) {
         RecoveryCode code = RecoveryCode.create();
-        RecoveryCodeCommand.commit(view, code);
+        RecoveryCodeCommand.commit(policy.node, view, code);
         print.accept(
             "this machine has the mesh's only operator key; on another, run `rhizome operator restore` with this code");
         code.lines().forEach(print);

@@ -2,33 +2,35 @@
 package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.protobuf.ByteString;
-import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.NaturalOrder;
+import io.rhizome.node.cli.policy.Handovers;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.Digest;
-import io.rhizome.store.SignedManifest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ModelSignature;
-import io.rhizome.v1.ModelSignatures;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.security.PublicKey;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -44,14 +46,17 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "sign",
     description = {
-      "Sign stored models again with your key, on all nodes, so that they outlast a revocation.",
+      "Sign stored models and releases again with your key, on all nodes, so that they outlast a revocation.",
       "No file moves, and loaded models keep running."
     })
 public final class ModelSignCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(arity = "0..*", paramLabel = "MODEL", description = "The models (default: all).")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "MODEL",
+      description = "The models, as NAME, NAME:VERSION or a manifest's id (default: all).")
   List<String> models = List.of();
 
   @Option(
@@ -74,18 +79,25 @@ public final class ModelSignCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Identity operator = policy.node.operator.load();
-    try (PolicyView view = policy.openExcerpt()) {
+    try (PolicyView view = policy.openWithMakers(true)) {
       PolicyNames names = new PolicyNames(view);
       Set<String> signers = signers(view, names);
-      MeshSignatures found = MeshSignatures.ask(policy.node, operator, view.requireNodes());
-      requireModels(found);
+      List<NodeInfo> nodes = view.requireNodes();
+      MeshSignatures found = MeshSignatures.askWithReleases(policy.node, operator, nodes);
+      KnownVersions known = KnownVersions.of(view.snapshot(), nodes, found);
+      requireModels(found, known);
+      OperatorTrust trust = OperatorTrust.of(view.snapshot());
       Predicate<ModelSignature> wanted =
           each ->
-              (models.isEmpty() || models.contains(each.getName()))
+              isNamed(each, trust)
                   && !MeshSignatures.signer(each).equals(operator.nodeId().toString());
       Map<String, PublicKey> keys = names.operatorKeys();
-      Predicate<ModelSignature> selected = each -> signers.contains(MeshSignatures.signer(each));
-      Predicate<ModelSignature> proven = each -> force || isValid(each, keys);
+      Predicate<ModelSignature> selected =
+          each ->
+              signers.contains(MeshSignatures.signer(each))
+                  || (signedBy == null && MeshSignatures.counts(each, trust));
+      Predicate<ModelSignature> proven =
+          each -> (force && !MeshSignatures.isRelease(each)) || MeshSignatures.isValid(each, keys);
       if (signedBy == null) {
         note(
             found.holders(wanted.and(selected.negate())),
@@ -94,18 +106,79 @@ public final class ModelSignCommand implements Callable<Integer> {
       note(
           found.holders(wanted.and(selected).and(proven.negate())),
           "its signature cannot be verified; if you trust it, add --force");
-      found
-          .silent()
-          .forEach(
-              (node, why) ->
-                  faults.add("the models on %s keep their signatures: %s".formatted(node, why)));
       Predicate<ModelSignature> chosen = wanted.and(selected).and(proven);
-      if (!dryRun) {
-        sign(found, chosen, operator);
+      Optional<String> revoked = signers.stream().filter(trust::isRevoked).findFirst();
+      SortedMap<String, SortedSet<String>> signed = new TreeMap<>(new NaturalOrder());
+      if (revoked.isPresent()) {
+        List<Digest> confirmed = new ArrayList<>(found.ids(chosen));
+        confirmed.addAll(found.signedBy(operator));
+        keepAtAbsentNodes(view, revoked.get(), known, confirmed)
+            .forEach(version -> signed.put(version, new TreeSet<>(Set.of("absent nodes"))));
+      } else {
+        found
+            .silent()
+            .forEach(
+                (node, why) ->
+                    faults.add(
+                        "the models on %s keep their signatures: %s; `operator rm` lets those stand that you have signed elsewhere"
+                            .formatted(node, why)));
       }
-      print(found.holders(chosen));
+      if (!dryRun) {
+        found
+            .sign(policy.node, chosen, operator)
+            .forEach(
+                (node, why) -> {
+                  faults.add("signing on %s failed: %s".formatted(NodeChoice.name(node), why));
+                  found.stored().remove(node);
+                });
+      }
+      found
+          .holders(chosen)
+          .forEach(
+              (version, holders) ->
+                  signed.computeIfAbsent(version, first -> new TreeSet<>()).addAll(holders));
+      print(signed);
     }
     return faults.isEmpty() ? 0 : ExitStatus.FAILED;
+  }
+
+  /** A release is a program for all nodes, so that of a revoked operator must be named. */
+  private boolean isNamed(ModelSignature version, OperatorTrust trust) {
+    return models.isEmpty()
+        ? !MeshSignatures.isRelease(version) || MeshSignatures.counts(version, trust)
+        : models.stream().anyMatch(text -> KnownVersions.names(text, version));
+  }
+
+  /**
+   * Adds manifests to a revoked operator's handover, and describes those that absent nodes gain.
+   * Nobody could remove a thief's version there, so a name counts only if it has one version.
+   */
+  private List<String> keepAtAbsentNodes(
+      PolicyView view, String revoked, KnownVersions known, List<Digest> confirmed)
+      throws IOException {
+    models.stream().map(known::named).filter(ids -> ids.size() == 1).forEach(confirmed::addAll);
+    if (!dryRun) {
+      confirmed.removeAll(Handovers.extend(policy.node, view, revoked, confirmed));
+    }
+    OperatorTrust before = OperatorTrust.of(view.snapshot());
+    List<String> gained = new ArrayList<>();
+    models.stream()
+        .filter(text -> KnownVersions.isId(text) && confirmed.contains(Digest.parse(text)))
+        .forEach(gained::add);
+    for (ModelSignature version : known.unseen()) {
+      Digest id = MeshSignatures.idOf(version);
+      if (before.counts(NodeId.parse(revoked), id)) {
+        continue;
+      }
+      if (confirmed.contains(id)) {
+        gained.add(MeshSignatures.describe(version));
+      } else if (isNamed(version, before)) {
+        faults.add(
+            MeshSignatures.describe(version)
+                + " is left out on absent nodes; if you trust it, name it as NAME:VERSION, once all voters run release 0.6");
+      }
+    }
+    return gained;
   }
 
   private Set<String> signers(PolicyView view, PolicyNames names) {
@@ -127,64 +200,17 @@ public final class ModelSignCommand implements Callable<Integer> {
     return Set.of(key.name());
   }
 
-  private void requireModels(MeshSignatures found) {
+  private void requireModels(MeshSignatures found, KnownVersions known) {
     for (String model : models) {
-      if (found.silent().isEmpty()
-          && found.holders(each -> each.getName().equals(model)).isEmpty()) {
+      if (found.silent().isEmpty() && known.named(model).isEmpty()) {
         throw new ConfigException(
             "no node stores a model '%s'; see `rhizome model ls`".formatted(model));
       }
     }
   }
 
-  /** Verifies a signature here, so that a node cannot have a model of its own signed. */
-  static boolean isValid(ModelSignature signature, Map<String, PublicKey> keys) {
-    PublicKey key = keys.get(MeshSignatures.signer(signature));
-    return key != null
-        && PublicKeys.verify(key, signedBytes(signature), signature.getSignature().toByteArray());
-  }
-
-  private static byte[] signedBytes(ModelSignature signature) {
-    return SignedManifest.signedBytes(Digest.parse(signature.getManifestId()));
-  }
-
   private void note(SortedMap<String, SortedSet<String>> skipped, String why) {
     skipped.keySet().forEach(model -> faults.add(model + " is left out: " + why));
-  }
-
-  /** Signs, and removes the nodes that fail from {@code found}. */
-  private void sign(MeshSignatures found, Predicate<ModelSignature> chosen, Identity operator) {
-    Map<NodeInfo, ModelSignatures> requests = new LinkedHashMap<>();
-    found
-        .stored()
-        .forEach(
-            (node, signatures) -> {
-              List<ModelSignature> signed =
-                  signatures.stream()
-                      .filter(chosen)
-                      .map(each -> signAgain(each, operator))
-                      .toList();
-              if (!signed.isEmpty()) {
-                requests.put(node, ModelSignatures.newBuilder().addAllSignatures(signed).build());
-              }
-            });
-    for (NodeAnswer<?> answer :
-        NodeAnswer.askEach(
-            policy.node,
-            List.copyOf(requests.keySet()),
-            (client, node) -> client.store(operator).replaceSignatures(requests.get(node)))) {
-      if (answer.value() == null) {
-        faults.add("signing on %s failed: %s".formatted(answer.name(), answer.failure()));
-        found.stored().remove(answer.node());
-      }
-    }
-  }
-
-  private static ModelSignature signAgain(ModelSignature old, Identity operator) {
-    return old.toBuilder()
-        .setSigner(ByteString.copyFrom(operator.nodeId().bytes()))
-        .setSignature(ByteString.copyFrom(operator.sign(signedBytes(old))))
-        .build();
   }
 
   private void print(SortedMap<String, SortedSet<String>> signed) {

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
     name = "add",
     description = {
       "Add an operator, who can do all that you can. Creates its key unless the file exists.",
-      "To replace a key, follow with `model sign` and `revoke --operator`, both with the new key."
+      "To replace your own key, use `operator replace`."
     })
 final class OperatorAddCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -7,10 +7,11 @@ import picocli.CommandLine.Command;
 /** {@code rhizome operator ...}. */
 @Command(
     name = "operator",
-    description = "Add, list, restore and revoke operators.",
+    description = "Add, list, replace, restore and revoke operators.",
     subcommands = {
       OperatorAddCommand.class,
       OperatorListCommand.class,
+      OperatorReplaceCommand.class,
       RecoveryCodeCommand.class,
       OperatorRestoreCommand.class
     })

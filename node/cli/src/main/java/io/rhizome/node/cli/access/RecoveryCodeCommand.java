@@ -3,6 +3,7 @@ package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
@@ -18,6 +19,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,7 +44,7 @@ final class RecoveryCodeCommand implements Callable<Integer> {
     long version;
     try (PolicyView view = policy.openExcerpt()) {
       Optional<Resource> old = current(view);
-      version = commit(view, code);
+      version = commit(policy.node, view, code);
       if (old.isPresent()) {
         notes.add("the old code has ended");
         notes.addAll(keysOf(view, old.get()));
@@ -72,15 +74,15 @@ final class RecoveryCodeCommand implements Callable<Integer> {
   }
 
   /** Admits a code and revokes the old in one commit. Returns the policy version. */
-  static long commit(PolicyView view, RecoveryCode code) {
+  static long commit(NodeOption node, PolicyView view, RecoveryCode code) throws IOException {
     Roster.Entry entry = code.operator();
     List<Change> changes = new ArrayList<>();
-    current(view)
-        .ifPresent(
-            old ->
-                changes.addAll(
-                    Revocation.changes(
-                        view, old, RecoveryCode.OPERATOR, "replaced by a new code")));
+    Resource old = current(view).orElse(null);
+    if (old != null) {
+      changes.addAll(
+          Revocation.changesOfOperator(
+              node, view, old, "replaced by a new code", Set.of(old.key().name()), List.of()));
+    }
     changes.add(
         Change.put(EnrollmentKind.OPERATOR.key(entry.id()), EntryBody.of(entry), Change.ABSENT));
     return view.propose(changes);

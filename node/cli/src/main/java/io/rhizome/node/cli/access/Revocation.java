@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import com.google.common.collect.Lists;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.policy.CommittedLine;
+import io.rhizome.node.cli.policy.Handovers;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.store.Digest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Commits the revocation of a node or an operator, and a new mesh key. */
@@ -40,6 +48,41 @@ final class Revocation {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
     return revoked.changes(view.snapshot(), entry);
+  }
+
+  /**
+   * Returns the changes that revoke an operator, with a handover if the voters take one.
+   *
+   * @param leaving the ids of all operators that are about to be revoked
+   * @param kept the manifests whose signatures stay valid
+   */
+  static List<Change> changesOfOperator(
+      NodeOption node,
+      PolicyView view,
+      Resource entry,
+      String reason,
+      Set<String> leaving,
+      Collection<Digest> kept)
+      throws IOException {
+    Roster.Entry operator = EntryBody.parse(entry.key(), entry.body());
+    List<Change> plain = changes(view, entry, operator.name(), reason);
+    return Handovers.areTaken(node, view)
+        ? new RevokedBody(
+                operator.name(),
+                reason,
+                Handovers.sign(view, operator.key(), node.operator.load(), leaving, kept))
+            .changes(view.snapshot(), entry)
+        : plain;
+  }
+
+  /** Deletes the tokens of some operators, which admit nobody once those are revoked. */
+  static void deleteTokens(PolicyView view, Predicate<String> makers) {
+    List<Change> deletions =
+        view.snapshot().list(EnrollmentKind.TOKEN.text()).values().stream()
+            .filter(token -> !view.makerOf(token).isEmpty() && makers.test(view.makerOf(token)))
+            .map(token -> Change.delete(token.key(), Change.ANY))
+            .toList();
+    Lists.partition(deletions, PolicyLimits.MAX_CHANGES).forEach(view::propose);
   }
 
   /**

@@ -8,17 +8,22 @@ import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.core.resources.BacklogLosses;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.store.Digest;
 import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.ModelSignature;
 import io.rhizome.v1.NodeInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Names what a revocation affects, one sentence for each thing. */
 final class RevocationEffects {
-  /** The kinds that let somebody in, and stay valid when their author is revoked. */
+  /** The kinds that let somebody in. */
   private static final List<String> GRANTS =
       List.of(
           EnrollmentKind.OPERATOR.text(),
@@ -56,19 +61,37 @@ final class RevocationEffects {
                 : "`rhizome policy recover`; if the node runs and is not stolen, `rhizome node retire` moves its vote first"));
   }
 
-  static List<String> ofOperator(
-      String id, PolicyView view, PolicyNames names, MeshSignatures signatures) {
+  /** Names the models and releases that lose their signature with an operator. */
+  static List<String> ofSignatures(
+      String id,
+      PolicyView view,
+      MeshSignatures signatures,
+      KnownVersions known,
+      List<Digest> kept) {
+    OperatorTrust before = OperatorTrust.of(view.snapshot());
+    OperatorTrust after =
+        OperatorTrust.of(view.snapshot().with(EnrollmentKind.OPERATOR.key(id), null));
+    Predicate<ModelSignature> lost = each -> !kept.contains(MeshSignatures.idOf(each));
     List<String> effects = new ArrayList<>();
     signatures
-        .holders(each -> MeshSignatures.signer(each).equals(id))
+        .holders(
+            lost.and(
+                each -> MeshSignatures.counts(each, before) && !MeshSignatures.counts(each, after)))
         .forEach(
             (model, nodes) ->
                 effects.add(
                     "%s on %s has this key's signature"
                         .formatted(model, String.join(", ", nodes))));
+    known.unseen().stream()
+        .filter(lost)
+        .forEach(
+            each ->
+                effects.add(
+                    MeshSignatures.describe(each)
+                        + " may have this key's signature on a node that does not answer"));
     if (!effects.isEmpty()) {
       effects.add(
-          "such models keep running, but no node loads them again: remove those that you distrust, then run `rhizome model sign --signed-by %s`"
+          "such models keep running, but no node loads them again, or upgrades to such a release: for each that you trust, run `rhizome model sign --signed-by %s NAME:VERSION`"
               .formatted(NodeChoice.shortId(id)));
     }
     signatures
@@ -76,23 +99,36 @@ final class RevocationEffects {
         .forEach(
             (node, why) ->
                 effects.add("the signatures on %s are unknown: %s".formatted(node, why)));
-    for (String kind : GRANTS) {
-      view.snapshot().list(kind).values().stream()
-          .filter(grant -> grant.author().endsWith(":" + id) && !grant.key().name().equals(id))
-          .forEach(
-              grant ->
-                  effects.add(
-                      "%s/%s was created with this key at %s, and stays valid"
-                          .formatted(
-                              kind,
-                              names.name(grant.key()),
-                              PolicyLines.formatTime(grant.stampMillis()))));
-    }
-    if (view.epoch() > 0) {
-      effects.add(
-          "if this key signed the last `policy recover`, let nodes join through a node of release 0.4 or later; others cannot verify that");
-    }
     return effects;
+  }
+
+  /** Names what an operator has let in, also by its tokens and sign-ins. */
+  static List<String> ofGrants(String id, PolicyView view, PolicyNames names) {
+    return grantsOf(id::equals, view).stream()
+        .filter(grant -> !grant.key().name().equals(id))
+        .map(
+            grant ->
+                describe(grant, names)
+                    + (grant.key().kind().equals(EnrollmentKind.TOKEN.text())
+                            && view.snapshot().isProtected()
+                        ? ", and ends with it"
+                        : ", and stays valid"))
+        .toList();
+  }
+
+  static List<Resource> grantsOf(Predicate<String> makers, PolicyView view) {
+    return GRANTS.stream()
+        .flatMap(kind -> view.snapshot().list(kind).values().stream())
+        .filter(grant -> makers.test(view.makerOf(grant)))
+        .toList();
+  }
+
+  static String describe(Resource grant, PolicyNames names) {
+    return "%s/%s was created with this key at %s"
+        .formatted(
+            grant.key().kind(),
+            names.name(grant.key()),
+            PolicyLines.formatTime(grant.stampMillis()));
   }
 
   /** Names the results that stay on a node. A leaked key must not wait long for the answer. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.CommittedLine;
+import io.rhizome.node.cli.policy.Handovers;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
@@ -13,14 +14,15 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.Digest;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -64,7 +66,7 @@ public final class RevokeCommand implements Callable<Integer> {
     EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
     Identity own = policy.node.operator.load();
     // A stolen node must not wait for a download. Its certificate then stays in policy, unused.
-    try (PolicyView view = operator ? policy.open() : policy.openExcerpt()) {
+    try (PolicyView view = operator ? policy.openWithMakers(false) : policy.openExcerpt()) {
       if (!operator
           && !dryRun
           && Revocation.finish(policy, view, name, spec.commandLine().getOut())) {
@@ -73,33 +75,64 @@ public final class RevokeCommand implements Callable<Integer> {
       PolicyNames names = new PolicyNames(view);
       Resource entry = names.enrolled(kind, name);
       String id = entry.key().name();
-      List<Change> changes = Revocation.changes(view, entry, names.name(entry.key()), reason);
       List<NodeInfo> nodes = view.nodes();
-      Supplier<List<String>> survey =
-          () ->
-              operator
-                  ? RevocationEffects.ofOperator(
-                      id, view, names, MeshSignatures.ask(policy.node, own, nodes))
-                  : RevocationEffects.ofNode(id, dryRun ? nodes : stillAdmitted(nodes, id));
-      // A leaked key must not wait for slow nodes, but a revoked key cannot ask them.
-      boolean asksFirst = dryRun || id.equals(own.nodeId().toString());
-      List<String> effects = new ArrayList<>(asksFirst ? survey.get() : List.of());
-      if (dryRun) {
-        RevocationEffects.ofVote(id, view.voters(), nodes).ifPresent(effects::add);
+      if (operator) {
+        revokeOperator(view, names, entry, nodes, own);
+        return 0;
+      }
+      List<Change> changes = Revocation.changes(view, entry, names.name(entry.key()), reason);
+      Optional<String> frozen = RevocationEffects.ofVote(id, view.voters(), nodes);
+      if (!dryRun && frozen.isPresent()) {
+        spec.commandLine().getErr().println(frozen.get());
+        spec.commandLine().getErr().flush();
       }
       List<String> queues =
           nodes.stream()
-              .filter(node -> !operator && node.getNodeId().equals(id))
+              .filter(node -> node.getNodeId().equals(id))
               .flatMap(node -> RevocationEffects.ofQueues(view, node).stream())
               .toList();
-      long version = dryRun ? view.snapshot().version() : commit(view, nodes, id, changes);
-      print(
-          entry.key(),
-          names.text(entry.key()),
-          version,
-          Stream.concat((asksFirst ? effects : survey.get()).stream(), queues.stream()).toList());
+      long version = dryRun ? view.snapshot().version() : commit(nodes, id, changes);
+      List<String> effects =
+          new ArrayList<>(RevocationEffects.ofNode(id, dryRun ? nodes : stillAdmitted(nodes, id)));
+      frozen.filter(warning -> dryRun).ifPresent(effects::add);
+      effects.addAll(queues);
+      print(entry.key(), names.text(entry.key()), version, effects);
       return 0;
     }
+  }
+
+  /** The key may have leaked, so only what the caller has signed too stays valid. */
+  private void revokeOperator(
+      PolicyView view, PolicyNames names, Resource entry, List<NodeInfo> nodes, Identity own)
+      throws IOException {
+    String id = entry.key().name();
+    boolean itself = id.equals(own.nodeId().toString());
+    // A leaked key must not wait for slow nodes, but a revoked key cannot ask them.
+    MeshSignatures found =
+        dryRun || itself
+            ? MeshSignatures.askWithReleases(policy.node, own, nodes)
+            : MeshSignatures.askNearest(policy.node, own, nodes);
+    List<Digest> kept = new ArrayList<>(itself ? List.of() : found.signedBy(own));
+    List<Change> changes =
+        Revocation.changesOfOperator(policy.node, view, entry, reason, Set.of(id), kept);
+    long version =
+        dryRun ? view.snapshot().version() : Revocation.ofOperator(view, changes, itself);
+    if (!dryRun && !itself) {
+      found = MeshSignatures.askWithReleases(policy.node, own, nodes);
+      kept.addAll(found.signedBy(own));
+      try (PolicyView after = policy.openWithMakers(false)) {
+        kept.removeAll(Handovers.extend(policy.node, after, id, kept));
+        if (after.snapshot().isProtected()) {
+          Revocation.deleteTokens(after, id::equals);
+        }
+      }
+    }
+    List<String> effects =
+        new ArrayList<>(
+            RevocationEffects.ofSignatures(
+                id, view, found, KnownVersions.of(view.snapshot(), nodes, found), kept));
+    effects.addAll(RevocationEffects.ofGrants(id, view, names));
+    print(entry.key(), names.text(entry.key()), version, effects);
   }
 
   /** Leaves out the nodes that other commands have revoked meanwhile, if policy can be read. */
@@ -116,12 +149,8 @@ public final class RevokeCommand implements Callable<Integer> {
     }
   }
 
-  private long commit(PolicyView view, List<NodeInfo> nodes, String id, List<Change> changes)
-      throws IOException {
-    if (operator) {
-      return Revocation.ofOperator(
-          view, changes, id.equals(policy.node.operator.load().nodeId().toString()));
-    }
+  private long commit(List<NodeInfo> nodes, String id, List<Change> changes) throws IOException {
+
     Revocation.avoid(policy.node, nodes, id);
     try (PolicyView elsewhere = policy.openExcerpt()) {
       return Revocation.ofNode(policy, elsewhere, id, changes);

@@ -28,10 +28,11 @@ final class TokenListCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Table table = new Table("TOKEN", "USES LEFT", "EXPIRES", "LABELS", "BY", "RIGHTS");
     var root = Json.MAPPER.createArrayNode();
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openWithMakers(false)) {
       PolicyNames names = new PolicyNames(view);
       for (Resource resource : view.snapshot().list(EnrollmentKind.TOKEN.text()).values()) {
         TokenBody token = TokenBody.parse(resource.key(), resource.body());
+        int uses = view.hasEnded(resource) ? 0 : token.uses();
         String until = PolicyLines.formatTime(token.expiresMillis());
         String labels =
             token.labels().entrySet().stream()
@@ -39,14 +40,14 @@ final class TokenListCommand implements Callable<Integer> {
                 .collect(Collectors.joining(" "));
         table.row(
             resource.key().name(),
-            Integer.toString(token.uses()),
+            Integer.toString(uses),
             until,
             labels,
             names.author(resource.author()),
             token.rights().text());
         root.addObject()
             .put("id", resource.key().name())
-            .put("uses", token.uses())
+            .put("uses", uses)
             .put("expires", until)
             .put("labels", labels)
             .put("rights", token.rights().text())

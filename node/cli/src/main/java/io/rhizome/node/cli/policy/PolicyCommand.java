@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
       PolicyBackupCommand.class,
       PolicyRestoreCommand.class,
       PolicyRecoverCommand.class,
-      PolicyReconcileCommand.class
+      PolicyReconcileCommand.class,
+      PolicyExpandCommand.class
     })
 public final class PolicyCommand extends CommandGroup {}

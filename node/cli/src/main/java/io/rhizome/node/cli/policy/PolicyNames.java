@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.core.access.ApiKey;
@@ -8,6 +9,8 @@ import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.Handover;
+import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.Resource;
@@ -85,7 +88,7 @@ public final class PolicyNames {
     };
   }
 
-  /** The public keys of the operators by id, with the revoked ones that the history still has. */
+  /** The public keys of the operators by id, with the revoked ones that policy still names. */
   public Map<String, PublicKey> operatorKeys() {
     Map<String, PublicKey> keys = new TreeMap<>();
     BiConsumer<ResourceKey, @Nullable String> add =
@@ -98,6 +101,13 @@ public final class PolicyNames {
         .flatMap(record -> record.changes().stream())
         .forEach(change -> add.accept(change.key(), change.body()));
     view.snapshot().resources().values().forEach(each -> add.accept(each.key(), each.body()));
+    Stream.of(
+            view.formerKeys().stream(),
+            ProtectionBody.in(view.snapshot()).stream()
+                .flatMap(root -> root.operators().values().stream()),
+            Handovers.in(view.snapshot()).map(Handover::key))
+        .flatMap(some -> some)
+        .forEach(key -> keys.put(NodeId.ofPublicKey(key.getEncoded()).toString(), key));
     return keys;
   }
 

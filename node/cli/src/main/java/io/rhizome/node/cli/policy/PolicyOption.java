@@ -38,6 +38,14 @@ public final class PolicyOption {
     return read(!PolicyExcerpt.mayLack(resource.split("/", 2)[0]));
   }
 
+  /**
+   * Reads policy with {@link PolicyView#makerOf} each resource, and the keys of former operators.
+   */
+  public PolicyView openWithMakers(boolean takesExcerpt) throws IOException {
+    return read(
+        GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).setListsMakers(true).build());
+  }
+
   private PolicyView read(boolean takesExcerpt) throws IOException {
     return read(GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).build());
   }

@@ -60,7 +60,7 @@ final class PolicyProtectCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     requireUpgradedVoters();
     for (int pass = 0; pass < MAX_PASSES; pass++) {
-      try (PolicyView view = policy.open()) {
+      try (PolicyView view = policy.openWithMakers(false)) {
         List<Resource> open = missingIn(signed, view.snapshot());
         review(view, missingIn(reviewed, view.snapshot()));
         OptionalLong version = endorse(view, open) ? finish(view) : OptionalLong.empty();
@@ -120,13 +120,23 @@ final class PolicyProtectCommand implements Callable<Integer> {
       ResourceKey key = resource.key();
       reviewed.put(key, resource.version());
       String name = names.name(key);
-      out.println("  " + key + (name.equals(key.name()) ? "" : " (" + name + ")"));
+      out.println(
+          "  "
+              + key
+              + (name.equals(key.name()) ? "" : " (" + name + ")")
+              + noteRevival(view, resource));
     }
     out.flush();
     if (!yes && !Terminal.confirms("sign them?")) {
       throw new ConfigException(
           "nothing is protected yet; remove what you do not recognize, then confirm at a terminal or pass --yes");
     }
+  }
+
+  private static String noteRevival(PolicyView view, Resource resource) {
+    return resource.key().kind().equals(EnrollmentKind.TOKEN.text()) && view.hasEnded(resource)
+        ? ", which ended with its operator, and would work again"
+        : "";
   }
 
   /** Returns false if some are left for the next pass. */

@@ -27,8 +27,12 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.RecoverRequest;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -41,11 +45,15 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "recover",
     description =
-        "Recover from the permanent loss of a majority of voters. One node becomes the only"
+        "Recover from the permanent loss of a majority of voters, or after they were restored from a backup. One node becomes the only"
             + " voter, with its copy of policy. The old voters are ignored even if they return, "
             + "and changes that only they had are lost. Without an operator key, it asks for the recovery code, and makes one.")
 final class PolicyRecoverCommand implements Callable<Integer> {
   private static final long LIMIT_SECONDS = 90;
+
+  /** The node may first fetch policy over a thin link. */
+  private static final long FETCH_SECONDS = 300;
+
   private static final int WRITE_ATTEMPTS = 5;
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -62,6 +70,15 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       names = "--lose-newer",
       description = "Recover even if another reachable node has a newer policy version.")
   boolean loseNewer;
+
+  @Option(
+      names = "--take-newer",
+      description =
+          "Begin with the newest policy in reach, which the new voter verifies. The default if the voters have lost their logs.")
+  boolean takeNewer;
+
+  @Option(names = "--dry-run", description = "Say what the recovery would do, and change nothing.")
+  boolean dryRun;
 
   @Option(
       names = "--from-excerpt",
@@ -100,8 +117,31 @@ final class PolicyRecoverCommand implements Callable<Integer> {
             "node %s does not answer at %s; choose one that does: rhizome policy status"
                 .formatted(NodeChoice.name(chosen), chosen.getApiAddress()));
       }
-      requireNewest(all, chosen, status);
-      long version = recover(chosen, status.getMesh(), all.epoch() + 1, key);
+      boolean done =
+          !force
+              && status.getEpoch() == all.epoch()
+              && status.getEpochNode().equals(chosen.getNodeId())
+              && status.getVersion()
+                  >= Math.max(all.newest(), all.epoch() * EpochStatement.VERSIONS)
+              && !status.getRole().equals("FOLLOWER")
+              && all.quorumProblem().isEmpty()
+              && restore == null;
+      if (done) {
+        spec.commandLine()
+            .getOut()
+            .println(
+                json
+                    ? describe(NodeChoice.name(chosen), all.epoch(), status.getVersion())
+                    : "policy is recovered from %s already, in epoch %d"
+                        .formatted(NodeChoice.name(chosen), all.epoch()));
+        return 0;
+      }
+      String newerFrom = chooseNewer(all, chosen, status);
+      announce(all, chosen, newerFrom.isEmpty() ? chosen.getNodeId() : newerFrom);
+      if (dryRun) {
+        return 0;
+      }
+      long version = recover(chosen, status.getMesh(), all.epoch() + 1, key, newerFrom);
       print(NodeChoice.name(chosen), all.epoch() + 1, version);
       if (RightsLabels.read(chosen).vote() != Vote.YES) {
         grantVote(chosen, key);
@@ -161,22 +201,66 @@ final class PolicyRecoverCommand implements Callable<Integer> {
     }
   }
 
-  private void requireNewest(PolicyStatuses all, NodeInfo chosen, PolicyStatusResponse status) {
+  /**
+   * Returns the id of the node whose newer policy to begin with; empty for the chosen one's own.
+   */
+  private String chooseNewer(PolicyStatuses all, NodeInfo chosen, PolicyStatusResponse status) {
     if (loseNewer || status.getVersion() >= all.newest()) {
-      return;
+      return "";
     }
-    String newest =
+    // Only a leaf that lacks far nodes reports skipped versions.
+    Map.Entry<String, PolicyStatusResponse> newest =
         all.answers().entrySet().stream()
             .filter(entry -> entry.getValue().getVersion() == all.newest())
-            .map(entry -> all.name(entry.getKey()))
-            .findFirst()
+            .min(
+                Comparator.comparing(
+                        (Map.Entry<String, PolicyStatusResponse> entry) ->
+                            !entry.getValue().getTakesHandovers())
+                    .thenComparing(entry -> entry.getValue().hasSkippedVersions()))
             .orElseThrow();
+    boolean possible =
+        status.getProtected()
+            && status.getTakesHandovers()
+            && newest.getValue().getTakesHandovers();
+    if (possible && (takeNewer || all.haveVotersLostLogs())) {
+      return newest.getKey();
+    }
+    String name = all.name(newest.getKey());
     throw new ConfigException(
-        "node %s has policy version %d, node %s has %d: use --from %s, or --lose-newer"
-            .formatted(NodeChoice.name(chosen), status.getVersion(), newest, all.newest(), newest));
+        "node %s has policy version %d, node %s has %d: use --from %s, %sor --lose-newer"
+            .formatted(
+                NodeChoice.name(chosen),
+                status.getVersion(),
+                name,
+                all.newest(),
+                name,
+                possible ? "--take-newer, " : ""));
   }
 
-  private long recover(NodeInfo chosen, String mesh, long number, Identity key) {
+  private void announce(PolicyStatuses all, NodeInfo chosen, String source) {
+    PrintWriter out = dryRun && !json ? spec.commandLine().getOut() : spec.commandLine().getErr();
+    PolicyStatusResponse status = Objects.requireNonNull(all.answers().get(source));
+    out.println(
+        "%s will be the only voter, with policy version %d of %s"
+            .formatted(NodeChoice.name(chosen), status.getVersion(), all.name(source)));
+    if (status.hasSkippedVersions() && !source.equals(chosen.getNodeId())) {
+      out.println(
+          "that node is at a leaf: join tokens are lost, and so are nodes that joined after the backup and that it has not met");
+    }
+    List<String> silent =
+        all.nodes().stream()
+            .filter(each -> !all.answers().containsKey(each.getNodeId()))
+            .map(NodeChoice::name)
+            .toList();
+    if (!silent.isEmpty()) {
+      out.println(
+          "these nodes follow when they return, and changes that only they have are lost, except revocations: "
+              + String.join(", ", silent));
+    }
+    out.flush();
+  }
+
+  private long recover(NodeInfo chosen, String mesh, long number, Identity key, String newerFrom) {
     NodeId id = NodeId.parse(chosen.getNodeId());
     EpochStatement unsigned = new EpochStatement(mesh, number, id, key.nodeId(), Bytes.EMPTY);
     Bytes signature = Bytes.of(key.sign(unsigned.signedBytes().toArray()));
@@ -184,12 +268,14 @@ final class PolicyRecoverCommand implements Callable<Integer> {
     try (NodeClient target = node.connectTo(chosen)) {
       return target
           .policyWithProof(key)
-          .withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS)
+          .withDeadlineAfter(
+              LIMIT_SECONDS + (newerFrom.isEmpty() ? 0 : FETCH_SECONDS), TimeUnit.SECONDS)
           .recover(
               RecoverRequest.newBuilder()
                   .setTakesExcerpt(fromExcerpt)
                   .setExpelsUnknown(expelUnknown)
                   .setForce(force)
+                  .setNewerFrom(newerFrom)
                   .setEpoch(ByteString.copyFrom(PolicyCodec.encode(order)))
                   .build())
           .getVersion();
@@ -199,17 +285,20 @@ final class PolicyRecoverCommand implements Callable<Integer> {
   private void print(String name, long epoch, long version) {
     var out = spec.commandLine().getOut();
     if (json) {
-      out.println(
-          Json.document(
-              Json.MAPPER
-                  .createObjectNode()
-                  .put("node", name)
-                  .put("epoch", epoch)
-                  .put("version", version)));
+      out.println(describe(name, epoch, version));
       return;
     }
     out.println("node " + name + " is the only voter in epoch " + epoch);
     out.println("policy version " + version);
     out.println("other nodes now follow it, and are promoted to voters once they are stable");
+  }
+
+  private static Object describe(String name, long epoch, long version) {
+    return Json.document(
+        Json.MAPPER
+            .createObjectNode()
+            .put("node", name)
+            .put("epoch", epoch)
+            .put("version", version));
   }
 }

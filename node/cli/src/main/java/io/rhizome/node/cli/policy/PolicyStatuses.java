@@ -82,7 +82,7 @@ record PolicyStatuses(
         .orElse(here);
   }
 
-  private static PolicyStatusResponse status(NodeClient client) {
+  static PolicyStatusResponse status(NodeClient client) {
     return client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
   }
 
@@ -174,8 +174,16 @@ record PolicyStatuses(
   Optional<String> quorumProblem() {
     List<String> voters = here.getVotersList();
     List<String> missing = voters.stream().filter(id -> !answers.containsKey(id)).toList();
-    if (voters.isEmpty()) {
+    if (voters.isEmpty() && !haveVotersLostLogs()) {
       return Optional.of("this node knows no voter yet");
+    }
+    if (haveVotersLostLogs()) {
+      String restored = voterInReach().orElseThrow();
+      return Optional.of(
+          "no quorum: the voters in reach have no log, as after a restore from a backup; %sthis takes the newest policy in reach: rhizome policy recover --from %s"
+              .formatted(
+                  missing.isEmpty() ? "" : "start the others, or if they are lost, ",
+                  name(restored)));
     }
     if (voters.size() - missing.size() > voters.size() / 2) {
       return Optional.empty();
@@ -202,6 +210,21 @@ record PolicyStatuses(
                     .collect(Collectors.joining(", ")),
                 adviseReturn(missing),
                 from));
+  }
+
+  /** Returns whether voters answer, and no node votes. */
+  boolean haveVotersLostLogs() {
+    return here.getVersion() > 0
+        && voterInReach().isPresent()
+        && answers.values().stream().allMatch(status -> status.getRole().equals("FOLLOWER"));
+  }
+
+  private Optional<String> voterInReach() {
+    return (here.getVotersCount() == 0
+            ? Stream.of(here.getEpochNode())
+            : here.getVotersList().stream())
+        .filter(id -> answers.containsKey(id))
+        .findFirst();
   }
 
   private String adviseReturn(List<String> missing) {

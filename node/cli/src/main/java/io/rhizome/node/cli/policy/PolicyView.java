@@ -13,7 +13,9 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
@@ -29,6 +31,7 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.GetPolicyRequest;
+import io.rhizome.v1.GetPolicyResponse;
 import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.NodeInfo;
@@ -38,9 +41,9 @@ import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.RolloutInfo;
 import io.rhizome.v1.StatusRequest;
 import java.io.ByteArrayOutputStream;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +59,7 @@ public final class PolicyView implements AutoCloseable {
   private final Identity operator;
   private final PolicyStatusResponse status;
   private final PolicyImage image;
-  private final List<String> deleted;
+  private final GetPolicyResponse lists;
   private final CallRetries founding;
 
   /** The version in which this view has last written each resource. */
@@ -70,13 +73,13 @@ public final class PolicyView implements AutoCloseable {
       Identity operator,
       PolicyStatusResponse status,
       PolicyImage image,
-      List<String> deleted,
+      GetPolicyResponse lists,
       CallRetries founding) {
     this.client = client;
     this.operator = operator;
     this.status = status;
     this.image = image;
-    this.deleted = deleted;
+    this.lists = lists;
     this.founding = founding;
     knownVersion = image.snapshot().version();
   }
@@ -104,14 +107,19 @@ public final class PolicyView implements AutoCloseable {
           client.policyWithProof(operator).policyStatus(PolicyStatusRequest.getDefaultInstance());
       var parts = client.policyWithProof(operator).getPolicy(request);
       ByteArrayOutputStream image = new ByteArrayOutputStream();
-      List<String> deleted = new ArrayList<>();
+      GetPolicyResponse.Builder lists = GetPolicyResponse.newBuilder();
       parts.forEachRemaining(
           part -> {
             image.writeBytes(part.getPart().toByteArray());
-            deleted.addAll(part.getDeletedList());
+            lists.mergeFrom(part).clearPart();
           });
       return new PolicyView(
-          client, operator, status, PolicyCodec.image(image.toByteArray()), deleted, founding);
+          client,
+          operator,
+          status,
+          PolicyCodec.image(image.toByteArray()),
+          lists.build(),
+          founding);
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -145,7 +153,36 @@ public final class PolicyView implements AutoCloseable {
 
   /** The keys and tokens that can never return, as KIND/NAME; empty unless they were asked for. */
   Set<String> deleted() {
-    return Set.copyOf(deleted);
+    return Set.copyOf(lists.getDeletedList());
+  }
+
+  /**
+   * Returns the id of the operator whose signature a resource rests on; empty for the founding.
+   * Without {@link PolicyOption#openWithMakers} in a protected mesh, only the last author is known.
+   */
+  public String makerOf(Resource resource) {
+    String author = resource.author();
+    return lists.getMakersOrDefault(
+        resource.key().toString(),
+        lists.getMakersCount() == 0 && author.startsWith("operator:")
+            ? author.substring("operator:".length())
+            : "");
+  }
+
+  /** Returns whether a join token admits nobody, because its operator is revoked. */
+  public boolean hasEnded(Resource token) {
+    return snapshot().isProtected()
+        && !makerOf(token).isEmpty()
+        && OperatorTrust.of(snapshot()).isRevoked(makerOf(token));
+  }
+
+  List<PublicKey> formerKeys() {
+    return lists.getFormerKeysList().stream().map(PublicKeys::parse).toList();
+  }
+
+  /** The status of the called node when the view was opened. */
+  PolicyStatusResponse status() {
+    return status;
   }
 
   public PolicySnapshot snapshot() {

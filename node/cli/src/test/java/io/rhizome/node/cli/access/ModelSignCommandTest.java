@@ -32,8 +32,8 @@ class ModelSignCommandTest {
         signed.toBuilder().setManifestId(Digest.sha256(new byte[] {2}).toString()).build();
     Map<String, PublicKey> keys = Map.of(operator.nodeId().toString(), operator.publicKey());
 
-    assertThat(ModelSignCommand.isValid(signed, keys)).isTrue();
-    assertThat(ModelSignCommand.isValid(other, keys)).isFalse();
-    assertThat(ModelSignCommand.isValid(signed, Map.of())).isFalse();
+    assertThat(MeshSignatures.isValid(signed, keys)).isTrue();
+    assertThat(MeshSignatures.isValid(other, keys)).isFalse();
+    assertThat(MeshSignatures.isValid(signed, Map.of())).isFalse();
   }
 }

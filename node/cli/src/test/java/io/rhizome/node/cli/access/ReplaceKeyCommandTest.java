@@ -111,7 +111,7 @@ class ReplaceKeyCommandTest {
                     any -> false,
                     unreliable(policy),
                     new PolicyRecoveryPort(
-                        Optional::empty, (order, force) -> new CompletableFuture<>()),
+                        Optional::empty, (order, force, newerFrom) -> new CompletableFuture<>()),
                     () -> false))
             .addService(new Challenges())
             .intercept(new ProofRecorder())

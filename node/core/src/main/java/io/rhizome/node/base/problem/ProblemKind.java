@@ -105,7 +105,7 @@ public enum ProblemKind {
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
   POLICY_FROZEN(
       Severity.WARNING,
-      "a voter is [revoked](revocations.md#without-a-majority), and those in reach are no majority"),
+      "a voter is [revoked](revocations.md#without-a-majority) or was [restored](policy-recovery.md#the-voters-were-restored-from-a-backup), and those in reach are no majority"),
   POLICY_REFUSED(
       Severity.CRITICAL,
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),

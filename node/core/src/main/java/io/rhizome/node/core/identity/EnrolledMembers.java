@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.NodeRights;
+import io.rhizome.store.Digest;
 import java.security.PublicKey;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -41,4 +42,11 @@ public interface EnrolledMembers {
 
   /** Verifies a signature by an admitted node or operator. */
   boolean verify(NodeId signer, byte[] message, byte[] signature);
+
+  /**
+   * Verifies an operator's signature of a message about a subject, such as the id of a manifest.
+   */
+  default boolean trusts(NodeId signer, Digest subject, byte[] message, byte[] signature) {
+    return isOperator(signer) && verify(signer, message, signature);
+  }
 }

@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.records.RecordAuthority;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -71,8 +72,7 @@ public final class Signing implements RecordAuthority, Signers {
     if (signer.length != NodeId.BYTES) {
       return false;
     }
-    NodeId id = NodeId.of(signer);
-    return enrolled.isOperator(id) && enrolled.verify(id, message, signature);
+    return enrolled.trusts(NodeId.of(signer), SignedManifest.idIn(message), message, signature);
   }
 
   private static byte[] domain(String name) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Implements {@code rhizome.v1.StoreService}. */
 final class StoreService extends StoreServiceGrpc.StoreServiceImplBase {
@@ -31,7 +32,8 @@ final class StoreService extends StoreServiceGrpc.StoreServiceImplBase {
   public void listSignatures(
       ListSignaturesRequest request, StreamObserver<ModelSignatures> observer) {
     ModelSignatures.Builder all = ModelSignatures.newBuilder();
-    for (SignedManifest stored : models.manifests()) {
+    for (SignedManifest stored :
+        request.getWithReleases() ? modelsAndReleases() : models.manifests()) {
       all.addSignaturesBuilder()
           .setName(stored.manifest().name())
           .setVersion(stored.manifest().version())
@@ -51,7 +53,7 @@ final class StoreService extends StoreServiceGrpc.StoreServiceImplBase {
     List<SignedManifest> signed = new ArrayList<>();
     try {
       // A version that was removed in the meantime needs no signature.
-      for (SignedManifest stored : models.manifests()) {
+      for (SignedManifest stored : modelsAndReleases()) {
         ModelSignature next = byId.get(stored.id().toString());
         if (next != null) {
           signed.add(
@@ -78,5 +80,9 @@ final class StoreService extends StoreServiceGrpc.StoreServiceImplBase {
         models.fetchAhead(request.getName(), request.getVersion(), progress -> {}),
         stored -> FetchModelResponse.newBuilder().setManifestId(stored.id().toString()).build(),
         observer);
+  }
+
+  private List<SignedManifest> modelsAndReleases() {
+    return Stream.concat(models.manifests().stream(), models.releases().all().stream()).toList();
   }
 }

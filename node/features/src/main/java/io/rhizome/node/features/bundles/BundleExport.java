@@ -4,8 +4,12 @@ package io.rhizome.node.features.bundles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.BlockingClientStream.MessageSink;
 import io.rhizome.node.core.models.support.BoundedWait;
 import io.rhizome.node.core.models.support.ModelException;
@@ -15,12 +19,14 @@ import io.rhizome.node.features.bundles.format.BundleReader;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
 import io.rhizome.node.features.transfer.ManifestMessages;
 import io.rhizome.node.keys.Envelopes;
+import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -113,6 +119,7 @@ final class BundleExport {
     if (items.size() > BundleHead.MAX_ITEMS) {
       throw tooMany(items.size());
     }
+    warnOfRevokedSigners(policy.snapshot());
     if (status.overdueNanos() > STALE.toNanos()) {
       warnings.add(
           "this node is out of touch with the voters, so its policy may be old; `rhizome policy status` shows the others");
@@ -155,6 +162,39 @@ final class BundleExport {
     }
     for (Keyed each : items.values()) {
       sendFiles(each.item(), new BundleCipher(each.key().toByteArray()), sink);
+    }
+  }
+
+  /**
+   * Names the site's models that the revocation of an operator, which the site has missed, may end.
+   */
+  private void warnOfRevokedSigners(PolicySnapshot policy) {
+    OperatorTrust trust = OperatorTrust.of(policy);
+    List<KnownMember> away =
+        node.members().all().stream()
+            .filter(member -> !member.present() && member.site().equals(request.getSite()))
+            .toList();
+    for (Resource revoked : policy.list(EnrollmentKind.REVOKED.text()).values()) {
+      RevokedBody body = RevokedBody.parse(revoked.key(), revoked.body());
+      if (body.handover() == null || body.name().equals(RecoveryCode.OPERATOR)) {
+        continue;
+      }
+      NodeId signer = NodeId.parse(revoked.key().name());
+      away.stream()
+          .filter(member -> member.lastSeenMillis() < revoked.stampMillis())
+          .flatMap(member -> member.models().stream())
+          .filter(
+              held ->
+                  !EngineResidency.isEngineModel(held)
+                      && !items.containsKey(Digest.parse(held.manifest()))
+                      && !trust.counts(signer, Digest.parse(held.manifest())))
+          .map(held -> held.model() + ":" + held.version())
+          .distinct()
+          .forEach(
+              model ->
+                  warnings.add(
+                      "if the revoked operator %1$s signed the site's %2$s, the site will not load it again; to keep it, run `rhizome model sign %2$s --signed-by %1$s` and write the bundle again"
+                          .formatted(body.name(), model)));
     }
   }
 

@@ -2,6 +2,8 @@
 package io.rhizome.node.features.bundles;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.core.models.ModelIntake;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.bundles.format.BundleException;
@@ -9,6 +11,7 @@ import io.rhizome.node.features.bundles.format.BundleReader;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.ImportBundleResponse;
 import io.rhizome.v1.ImportBundleResponse.Part;
 import java.io.IOException;
@@ -105,7 +108,7 @@ final class BundleImport implements AutoCloseable {
       parts.add(part(item.name(), false, objection.get()));
       return null;
     }
-    if (node.models().manifest(item.manifest().id()).isPresent()) {
+    if (node.models().manifest(item.manifest().id()).filter(choice::trusts).isPresent()) {
       boolean toServe = !item.isRelease() && !bundles.hasSeen(opened) && !isServedHere(item);
       if (!bundles.hasSeen(opened)) {
         wanted.add(item);
@@ -181,6 +184,7 @@ final class BundleImport implements AutoCloseable {
               false,
               refused + " with a signer that is revoked, expired or unknown here"));
     }
+    nameUntrustedModels(whole);
     String site = whole.head().header().getSite();
     String taken =
         parts.stream()
@@ -196,6 +200,29 @@ final class BundleImport implements AutoCloseable {
             "site %s took a bundle with %s".formatted(site, taken),
             whole.head().id());
     return ImportBundleResponse.newBuilder().addAllParts(parts).build();
+  }
+
+  private void nameUntrustedModels(OpenedBundle whole) {
+    OperatorTrust trust =
+        OperatorTrust.of(
+            node.revocations()
+                .current()
+                .applyTo(
+                    whole.notNewer() == null
+                        ? whole.policy().snapshot()
+                        : node.policy().snapshot()));
+    for (SignedManifest stored : node.models().manifests()) {
+      NodeId signer = NodeId.of(stored.signer());
+      if (!trust.counts(signer, stored.id())
+          && wanted.stream().noneMatch(item -> item.manifest().id().equals(stored.id()))) {
+        parts.add(
+            part(
+                "the stored " + stored,
+                false,
+                "its signer is revoked, so it will not load again; to keep it, an operator runs `rhizome model sign %s --signed-by %s` and sends a new bundle"
+                    .formatted(stored.id(), signer.shortName())));
+      }
+    }
   }
 
   @Override

@@ -4,24 +4,20 @@ package io.rhizome.node.features.bundles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.origins.OriginSignatures;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.features.bundles.format.BundleException;
 import io.rhizome.node.features.bundles.format.BundleHead;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
 import io.rhizome.node.features.transfer.ManifestMessages;
 import io.rhizome.node.keys.Envelopes;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.keys.Roster;
-import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.BundleContents;
@@ -77,7 +73,7 @@ final class BundleOpener {
           "the bundle's signer, operator %s, has been revoked; write a new bundle with another key"
               .formatted(head.signer().shortName()));
     }
-    Optional<PublicKey> operator = keyOf(known, head.signer());
+    Optional<PublicKey> operator = keyOf(known.trust(), head.signer());
     if (operator.isPresent()) {
       requireSignature(head, operator.get());
     }
@@ -97,11 +93,8 @@ final class BundleOpener {
     return secrets.getKey().toByteArray();
   }
 
-  private static Optional<PublicKey> keyOf(Enrollments members, NodeId operator) {
-    return members.operators().stream()
-        .filter(entry -> entry.id().equals(operator))
-        .map(Roster.Entry::key)
-        .findFirst();
+  private static Optional<PublicKey> keyOf(OperatorTrust trust, NodeId operator) {
+    return trust.keyOf(operator).filter(key -> trust.isOperator(operator.toString()));
   }
 
   private static void requireSignature(BundleHead head, PublicKey key) throws BundleException {
@@ -142,15 +135,11 @@ final class BundleOpener {
   /** Returns the key of an operator who was admitted while this node was cut off. */
   private PublicKey admittedKey(NodeId signer, ByteString encoded, Enrollments known)
       throws BundleException {
-    ResourceKey key = EnrollmentKind.OPERATOR.key(signer);
+
     try {
       Origin origin = PolicyCodec.origin(encoded.toByteArray());
       policy.signatures().orElseThrow(() -> unknown(signer)).require(origin);
-      Optional<String> body = origin.change(key).map(Change::body);
-      if (OriginSignatures.restsOnRevokedKey(origin, known) || body.isEmpty()) {
-        throw unknown(signer);
-      }
-      return EntryBody.parse(key, body.get()).key();
+      return keyOf(known.trust().withAdmissions(origin), signer).orElseThrow(() -> unknown(signer));
     } catch (PolicyException | IllegalArgumentException e) {
       throw unknown(signer);
     }
@@ -177,7 +166,7 @@ final class BundleOpener {
         || bundle.items().stream().mapToLong(Item::bytes).sum() != head.header().getFilesBytes()) {
       throw BundleException.damaged("its contents are not what its header says");
     }
-    Enrollments members = enrollments.get();
+
     if (bundle.notNewer() == null) {
       if (bundle.policy().snapshot().isExcerpt() && policy.needsWhole(bundle.epoch())) {
         throw new ExcerptAtVoterException();
@@ -190,9 +179,10 @@ final class BundleOpener {
                 .formatted(e.getMessage()),
             e);
       }
-      members = Enrollments.of(bundle.policy().snapshot());
     }
-    if (!members.isOperator(head.signer())) {
+    PolicySnapshot newest =
+        bundle.notNewer() == null ? bundle.policy().snapshot() : enrollments.get().policy();
+    if (!OperatorTrust.of(newest).isOperator(head.signer().toString())) {
       throw unknown(head.signer());
     }
     return bundle;

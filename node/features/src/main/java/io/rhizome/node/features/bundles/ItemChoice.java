@@ -6,6 +6,7 @@ import io.rhizome.node.core.identity.Signing;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +52,7 @@ final class ItemChoice {
 
   /** Returns why this node ignores an item; empty if it wants it. */
   Optional<String> objection(Item item) {
-    if (!item.manifest().trustedBy(signers)) {
+    if (!trusts(item.manifest())) {
       return Optional.of("no operator of this mesh signed it, or its signer has been revoked");
     }
     if (item.isRelease()) {
@@ -75,6 +76,10 @@ final class ItemChoice {
         ? Optional.of(
             "it was removed from the site after a bundle had brought it; a new bundle brings it back")
         : documents.whyUnused(item.model(), item.version());
+  }
+
+  boolean trusts(SignedManifest manifest) {
+    return manifest.trustedBy(signers);
   }
 
   boolean isAtSite(Item item) {

@@ -10,6 +10,7 @@ import io.rhizome.node.policy.Origins;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.RevocationRoom;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class MeshLimits {
   private static final String TIDY =
-      "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates";
+      "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates, and `rhizome policy expand` frees the room of retired nodes";
 
   private static final GrowthLimit NODES =
       new GrowthLimit(
@@ -52,12 +53,16 @@ final class MeshLimits {
           policy.resources().values().stream()
               .mapToLong(resource -> resource.body().getBytes(StandardCharsets.UTF_8).length)
               .sum();
+      RevocationRoom room = RevocationRoom.in(policy.resources(), List.of());
       problems =
           Stream.of(
                   NODES.check("nodes", policy.list(EnrollmentKind.NODE.text()).size()),
-                  RESOURCES.check("policy-resources", policy.resources().size()),
-                  BYTES.check("policy-bytes", bytes),
-                  ORIGINS.check("policy-origins", Origins.estimatedBytes(image.origins())))
+                  RESOURCES.check(
+                      "policy-resources", (long) policy.resources().size() - room.resources()),
+                  BYTES.check("policy-bytes", bytes - room.stateBytes()),
+                  ORIGINS.check(
+                      "policy-origins",
+                      Origins.estimatedBytes(image.origins()) - room.originsBytes()))
               .flatMap(Optional::stream)
               .toList();
     }

@@ -78,7 +78,7 @@ final class NodeChecks {
         ProblemKind.POLICY_OLD.ofThisNode(
             "policy version %d has not been confirmed as current for %d minutes"
                 .formatted(status.version(), minutes),
-            "bring a majority of the voters into reach; `rhizome policy status` names them"));
+            "bring a majority of the voters into reach; `rhizome policy status` names them, or the `policy recover` command if they are lost or were restored"));
   }
 
   /**

@@ -2,15 +2,11 @@
 package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
-import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
-import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyImage;
@@ -39,7 +35,7 @@ public final class DeliveredPolicy {
   private final String mesh;
   private final QuorumMember quorum;
   private final Epochs epochs;
-  private final PolicyEnrolledMembers enrolled;
+
   private final MeshVerifier verifier;
   private final FleetExcerpts excerpts;
   private final Predicate<NodeId> takesExcerpt;
@@ -48,14 +44,13 @@ public final class DeliveredPolicy {
       String mesh,
       QuorumMember quorum,
       Epochs epochs,
-      PolicyEnrolledMembers enrolled,
       MeshVerifier verifier,
       FleetExcerpts excerpts,
       Predicate<NodeId> takesExcerpt) {
     this.mesh = mesh;
     this.quorum = quorum;
     this.epochs = epochs;
-    this.enrolled = enrolled;
+
     this.verifier = verifier;
     this.excerpts = excerpts;
     this.takesExcerpt = takesExcerpt;
@@ -136,34 +131,17 @@ public final class DeliveredPolicy {
     if (epoch != null
         && isNew(epoch)
         && !epochs.isAuthentic(epoch)
-        && !(epoch.mesh().equals(mesh) && isSignedIn(image, epoch, enrolled.current()))) {
+        && !verifier.proves(image, epoch)) {
       throw new PolicyException(Code.DENIED, "no operator of this mesh signed its recovery");
     }
   }
 
-  /**
-   * Returns whether an operator of a verified policy signed an epoch. The policy may have left out
-   * a revocation, so those that this node knows count too.
-   */
-  static boolean isSignedIn(PolicyImage image, EpochStatement epoch, Enrollments known) {
-    Origin admission = image.origins().get(EnrollmentKind.OPERATOR.key(epoch.operator()));
-    Enrollments members = Enrollments.of(image.snapshot());
-    return admission != null
-        && known.revoked(epoch.operator()).isEmpty()
-        && !OriginSignatures.restsOnRevokedKey(admission, known)
-        && members.isOperator(epoch.operator())
-        && members.verify(
-            epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray());
-  }
-
   /** Takes a policy that has passed {@link #check}. Returns once the node enforces it. Blocks. */
   public void adopt(PolicyImage image, @Nullable EpochStatement epoch) throws PolicyException {
-    if (epoch != null && epochs.learnEpoch(epoch) == Epochs.Standing.UNPROVEN) {
-      // The recovery's operator may have been admitted while this node was away.
-      enrolled.adopt(image.snapshot());
-      if (epochs.learnEpoch(epoch) == Epochs.Standing.UNPROVEN) {
-        throw new PolicyException(Code.FAILED, "the recovery's epoch cannot be saved");
-      }
+    if (epoch != null
+        && epochs.learnEpoch(epoch, order -> verifier.proves(image, order))
+            == Epochs.Standing.UNPROVEN) {
+      throw new PolicyException(Code.FAILED, "the recovery's epoch cannot be saved");
     }
     try {
       for (int polls = 0; quorum.votesInEarlierEpoch(); polls++) {

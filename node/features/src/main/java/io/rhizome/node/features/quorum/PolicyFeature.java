@@ -35,7 +35,7 @@ public final class PolicyFeature implements Feature {
   private final String mesh;
   private final QuorumMember quorum;
   private final PolicyService service;
-  private final Epochs epochs;
+  private final EpochExchangeService exchange;
   private final GrpcVoterTransport voters;
   private final PolicyFeedService feed;
   private final @Nullable BootstrapProposer founder;
@@ -49,6 +49,8 @@ public final class PolicyFeature implements Feature {
       PolicyStore store,
       BooleanSupplier awaited,
       Epochs epochs,
+      RecoveryStart recovery,
+      EpochExchangeService exchange,
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
       Predicate<NodeId> metered,
@@ -61,7 +63,7 @@ public final class PolicyFeature implements Feature {
     this.mesh = mesh;
     this.quorum = quorum;
 
-    this.epochs = epochs;
+    this.exchange = exchange;
     this.voters = voters;
     this.feed =
         new PolicyFeedService(
@@ -74,11 +76,7 @@ public final class PolicyFeature implements Feature {
             quorum.thread());
     this.service =
         new PolicyService(
-            mesh,
-            metered,
-            store,
-            new PolicyRecoveryPort(epochs::current, quorum::recover),
-            awaited);
+            mesh, metered, store, new PolicyRecoveryPort(epochs::current, recovery), awaited);
     this.founder = founder;
     this.members = members;
   }
@@ -87,7 +85,7 @@ public final class PolicyFeature implements Feature {
   public List<PeerService> peerServices() {
     return List.of(
         PeerService.of(feed),
-        PeerService.of(new EpochExchangeService(epochs, quorum.store()::status)),
+        PeerService.of(exchange),
         PeerService.of(new RaftService(voters, quorum::acceptInvitation)));
   }
 

@@ -9,8 +9,10 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
 import io.rhizome.node.core.identity.revocations.RevocationSet;
+import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.features.quorum.peers.ProposalResponder;
@@ -23,6 +25,7 @@ import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -38,6 +41,7 @@ import io.rhizome.v1.ProposeResponse;
 import io.rhizome.v1.RecoverRequest;
 import io.rhizome.v1.RecoverResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -197,11 +201,42 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
                     PolicyImage shown = request.getAsCommitted() ? image : withRevocations(image);
                     sender.start(
                         PolicyCodec.encode(withoutSecrets(shown)),
-                        request.getListsDeleted() ? listDeleted() : List.of());
+                        describeOrigins(request.getListsMakers() ? image : PolicyImage.EMPTY)
+                            .addAllDeleted(request.getListsDeleted() ? listDeleted() : List.of())
+                            .build());
                   } else {
                     observer.onError(PolicyErrors.toStatus(failure));
                   }
                 });
+  }
+
+  /** Origins may have the mesh key, so a caller gets only their signers. */
+  private static GetPolicyResponse.Builder describeOrigins(PolicyImage image) {
+    GetPolicyResponse.Builder lists = GetPolicyResponse.newBuilder();
+    Map<ResourceKey, String> operators = new TreeMap<>();
+    image
+        .origins()
+        .forEach(
+            (key, origin) -> {
+              if (image.snapshot().resources().containsKey(key)
+                  && !key.kind().equals(EnrollmentKind.REVOKED.text())) {
+                // An operator's changes of its own entry must not hide who admitted it.
+                origin.chain().stream()
+                    .map(link -> link.proposal().proof())
+                    .filter(
+                        proof ->
+                            proof.by() == Proof.By.OPERATOR && !proof.subject().equals(key.name()))
+                    .findFirst()
+                    .ifPresent(proof -> lists.putMakers(key.toString(), proof.subject()));
+              }
+              origin.chain().stream()
+                  .flatMap(link -> OperatorTrust.changesOfOperators(link).stream())
+                  .filter(change -> change.body() != null)
+                  .forEach(change -> operators.put(change.key(), change.body()));
+            });
+    operators.forEach(
+        (key, body) -> lists.addFormerKeys(CanonicalJson.read(body).path("key").asText()));
+    return lists;
   }
 
   private List<String> listDeleted() {
@@ -239,15 +274,15 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
     private final ServerCallStreamObserver<GetPolicyResponse> out;
     private byte[] image = new byte[0];
-    private List<String> deleted = List.of();
+    private GetPolicyResponse lists = GetPolicyResponse.getDefaultInstance();
     private int sent;
 
     ImageSender(ServerCallStreamObserver<GetPolicyResponse> out) {
       this.out = out;
     }
 
-    synchronized void start(byte[] encoded, List<String> deletedKeys) {
-      deleted = deletedKeys;
+    synchronized void start(byte[] encoded, GetPolicyResponse firstLists) {
+      lists = firstLists;
       image = encoded;
       run();
     }
@@ -262,7 +297,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
         out.onNext(
             GetPolicyResponse.newBuilder()
                 .setPart(UnsafeByteOperations.unsafeWrap(image, from, size))
-                .addAllDeleted(from == 0 ? deleted : List.of())
+                .mergeFrom(from == 0 ? lists : GetPolicyResponse.getDefaultInstance())
                 .build());
         if (from + size == image.length) {
           out.onCompleted();
@@ -308,6 +343,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .setTerm(status.term())
             .setVersion(status.version())
             .setProtected(store.snapshot().isProtected())
+            .setTakesHandovers(true)
             .setMesh(mesh);
     if (store.snapshot().lacksFarNodes()) {
       answer.setSkippedVersions(store.image().countTrailingBlanks());
@@ -334,11 +370,17 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   @Override
   public void recover(RecoverRequest request, StreamObserver<RecoverResponse> observer) {
     EpochStatement order;
+    NodeId newerFrom;
+    String field = "epoch";
     try {
       order = PolicyCodec.epoch(request.getEpoch().toByteArray());
+      field = "newer_from";
+      newerFrom = request.getNewerFrom().isEmpty() ? null : NodeId.parse(request.getNewerFrom());
     } catch (IllegalArgumentException e) {
       observer.onError(
-          Status.INVALID_ARGUMENT.withDescription("epoch: " + e.getMessage()).asRuntimeException());
+          Status.INVALID_ARGUMENT
+              .withDescription(field + ": " + e.getMessage())
+              .asRuntimeException());
       return;
     }
     if (store.snapshot().isExcerpt() && !request.getTakesExcerpt()) {
@@ -359,8 +401,8 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     }
     var unused =
         recovery
-            .recover()
-            .apply(order, request.getForce())
+            .order()
+            .recover(order, request.getForce(), newerFrom)
             .whenComplete(
                 (version, failure) -> {
                   if (failure != null) {

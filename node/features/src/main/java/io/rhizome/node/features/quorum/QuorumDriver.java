@@ -33,6 +33,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +78,7 @@ final class QuorumDriver {
   private final QuorumState state;
   private @Nullable CompletableFuture<Long> recovered;
   private String lastFailure = "";
+  private UnaryOperator<PolicyImage> completion = UnaryOperator.identity();
 
   /** A durable change; blocks. */
   @FunctionalInterface
@@ -199,7 +201,8 @@ final class QuorumDriver {
   }
 
   /** As {@link QuorumMember#recover}. */
-  CompletionStage<Long> recover(EpochStatement order, boolean force) {
+  CompletionStage<Long> recover(
+      EpochStatement order, boolean force, UnaryOperator<PolicyImage> complete) {
     CompletableFuture<Long> version = new CompletableFuture<>();
     thread.execute(
         () -> {
@@ -210,6 +213,7 @@ final class QuorumDriver {
                   Code.CONFLICT, "this node's vote is changing; try again in some seconds");
             }
             recovered = version;
+            completion = complete;
             execute(state.onRecoveryOrder(order));
           } catch (PolicyException | RuntimeException e) {
             version.completeExceptionally(e);
@@ -441,15 +445,18 @@ final class QuorumDriver {
 
   private void declare(EpochStatement order) {
     RecoveryRun run = new RecoveryRun(order.label());
+    UnaryOperator<PolicyImage> complete = completion;
+    completion = UnaryOperator.identity();
     inSteps(
         List.of(
             () -> {
               PolicyImage last = lastImage();
               run.image =
                   order.begin(
-                      ports
-                          .addFarNodes()
-                          .apply(new PolicyExcerpt(order.node()).withoutStrays(last)),
+                      complete.apply(
+                          ports
+                              .addFarNodes()
+                              .apply(new PolicyExcerpt(order.node()).withoutStrays(last))),
                       ProposalId.random(ports.runtime().entropy()),
                       ports.runtime().wallMillis());
               recovery.prepare(order, run.image);

@@ -3,6 +3,8 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
 import io.rhizome.node.keys.NodeRights.Vote;
@@ -19,6 +21,7 @@ import io.rhizome.node.policy.VotingPolicyStore;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -30,7 +33,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +50,9 @@ public final class QuorumMember implements AutoCloseable {
   private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long TICK_MILLIS = 1_000;
 
+  /** A voter that can get a new log by itself has one after so many ticks. */
+  private static final int LOST_LOG_TICKS = 15;
+
   private final NodeId self;
   private final QuorumDependencies ports;
   private final ScheduledExecutorService thread;
@@ -53,6 +62,7 @@ public final class QuorumMember implements AutoCloseable {
   private final VoterPlanner planner;
   private final VoterReconciler reconciler;
   private final QuorumDriver driver;
+  private final AtomicLong ticksWithoutLog = new AtomicLong();
 
   /**
    * Reads the copy of policy that is on disk.
@@ -210,11 +220,13 @@ public final class QuorumMember implements AutoCloseable {
    * Makes this node the only voter of a new epoch, on an operator's order.
    *
    * @param force true to recover although a majority of the voters is in reach
+   * @param completion turns this node's newest policy into the one to begin with
    * @return the first version of the epoch, or a {@link PolicyException}, after which the order may
    *     be retried
    */
-  public CompletionStage<Long> recover(EpochStatement order, boolean force) {
-    return driver.recover(order, force);
+  public CompletionStage<Long> recover(
+      EpochStatement order, boolean force, UnaryOperator<PolicyImage> completion) {
+    return driver.recover(order, force, completion);
   }
 
   /**
@@ -258,10 +270,38 @@ public final class QuorumMember implements AutoCloseable {
         : List.of();
   }
 
+  /** Reports that this node is a voter without a log, and that no other has given it a new one. */
+  public Optional<Problem> lostLog(Supplier<String> name) {
+    return ticksWithoutLog.get() < LOST_LOG_TICKS
+        ? Optional.empty()
+        : Optional.of(
+            ProblemKind.POLICY_FROZEN.of(
+                "policy",
+                "",
+                "voter %s has no log, as after a restore from a backup, so policy is frozen: requests go on, but no key or node can be added"
+                    .formatted(name.get()),
+                store().status().voters().size() <= 1
+                    ? "run `rhizome policy recover --from %s`, which takes the newest policy in reach"
+                        .formatted(name.get())
+                    : "start the other voters; if they have no log either, `rhizome policy status` names the `policy recover` command to run"));
+  }
+
   private void checkVoters() {
     SortedMap<NodeId, Member> usable = new TreeMap<>(ports.membership().get().members());
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
+    // A node that learns of an epoch which it began itself knows no voter.
+    boolean isVoter =
+        status.voters().isEmpty()
+            ? ports.epochs().current().filter(epoch -> epoch.node().equals(self)).isPresent()
+            : status.voters().contains(self);
+    boolean lacksLog =
+        status.role() == Role.FOLLOWER
+            && status.version() > 0
+            && isVoter
+            && status.overdueNanos() >= LOST_NANOS
+            && Optional.ofNullable(stores.voter()).map(VotingPolicyStore::beganAfresh).orElse(true);
+    ticksWithoutLog.updateAndGet(ticks -> lacksLog ? ticks + 1 : 0);
     planner.observe(usable.keySet(), status.voters());
     planner.requireVerification(membersThatMustVerify());
     planner.setSuspected(

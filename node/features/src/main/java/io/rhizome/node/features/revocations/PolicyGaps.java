@@ -30,6 +30,7 @@ final class PolicyGaps {
 
   private int missing;
   private boolean byRevokedSigner;
+  private boolean byMissingOperator;
   private String keyHolder = "";
   private boolean leads;
   private long missingSinceNanos;
@@ -49,6 +50,17 @@ final class PolicyGaps {
         origins.stream()
             .flatMap(origin -> RevocationSet.signersOf(origin.proposal()).stream())
             .anyMatch(set.credentials()::contains);
+    byMissingOperator =
+        missing > 0
+            && !policy
+                .snapshot()
+                .resources()
+                .keySet()
+                .containsAll(
+                    set.replaceOperators(policy)
+                        .snapshot()
+                        .list(EnrollmentKind.OPERATOR.text())
+                        .keySet());
     keyHolder = revokedKeyHolder(policy).orElse("");
   }
 
@@ -100,7 +112,9 @@ final class PolicyGaps {
                       missing,
                       missing == 1 ? "" : "s",
                       byRevokedSigner ? "; a signer has been revoked since" : ""),
-              "run `rhizome policy reconcile` with that node as --node; it lists them and asks before it signs. If a thief made them, revoke that node and let it join anew"));
+              byMissingOperator
+                  ? "policy lacks the key that has replaced an operator; if `rhizome operator ls` shows only keys that you know, run `rhizome policy recover --force --from NODE` with that key and a voter"
+                  : "run `rhizome policy reconcile` with that node as --node; it lists them and asks before it signs. If a thief made them, revoke that node and let it join anew"));
     }
     if (leads && !keyHolder.isEmpty() && nowNanos - exposedSinceNanos >= PATIENCE_NANOS) {
       problems.add(

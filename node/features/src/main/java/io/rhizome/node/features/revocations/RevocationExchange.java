@@ -19,10 +19,10 @@ import java.util.concurrent.CompletionStage;
  */
 final class RevocationExchange {
   /** More than two full sets have. */
-  static final int MAX_FINGERPRINTS = 200_000;
+  static final int MAX_FINGERPRINTS = 300_000;
 
   /** Enough pages for a full set. It ends the conversation with a peer that never runs out. */
-  private static final int MAX_SWAPS = 300;
+  private static final int MAX_SWAPS = 600;
 
   /** About 32 kB, or four seconds at 64 kbit/s. */
   private static final int FINGERPRINTS_PER_CALL = 4_000;

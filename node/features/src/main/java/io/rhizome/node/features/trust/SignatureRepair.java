@@ -5,19 +5,19 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.SlowingSchedule;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.download.ModelSource;
 import io.rhizome.store.SignedManifest;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the stored versions whose signer is no operator any more, and asks their other holders for
- * a trusted signature. A node that was away during {@code model sign} thus needs no command. Does
- * not block.
+ * Finds the stored versions whose signature no longer counts, and asks their other holders for a
+ * trusted signature. A node that was away during {@code model sign} thus needs no command. Does not
+ * block.
  */
 final class SignatureRepair {
   private static final Logger log = LoggerFactory.getLogger(SignatureRepair.class);
@@ -25,31 +25,45 @@ final class SignatureRepair {
   private final Models models;
   private final ModelSource source;
   private final Supplier<MembershipView> membership;
-  private final Predicate<NodeId> isOperator;
+  private final Supplier<Enrollments> members;
   private final SlowingSchedule schedule = new SlowingSchedule();
   private int attempts;
+  private List<SignedManifest> lastUntrusted;
 
   SignatureRepair(
       Models models,
       ModelSource source,
       Supplier<MembershipView> membership,
-      Predicate<NodeId> isOperator) {
+      Supplier<Enrollments> members) {
     this.models = models;
     this.source = source;
     this.membership = membership;
-    this.isOperator = isOperator;
+    this.members = members;
+    lastUntrusted = untrusted();
   }
 
   /** The versions that this node can neither load nor give to peers. Thread-safe. */
   List<SignedManifest> untrusted() {
-    return models.manifests().stream()
-        .filter(stored -> !isOperator.test(NodeId.of(stored.signer())))
-        .toList();
+    return models.manifests().stream().filter(stored -> !isTrusted(stored)).toList();
+  }
+
+  private boolean isTrusted(SignedManifest stored) {
+    Enrollments now = members.get();
+    NodeId signer = NodeId.of(stored.signer());
+    return now.isOperator(signer) || now.trust().counts(signer, stored.id());
   }
 
   /** Asks one holder of each untrusted version, if that is due. Call it from one thread. */
   void tick(long nowNanos) {
     List<SignedManifest> untrusted = untrusted();
+    // A later handover may keep a version that the last start could not load.
+    List<SignedManifest> kept = lastUntrusted.stream().filter(this::isTrusted).toList();
+    lastUntrusted = untrusted;
+    if (!kept.isEmpty()) {
+      var unused =
+          models.replaceSignatures(
+              kept.stream().flatMap(each -> models.manifest(each.id()).stream()).toList());
+    }
     if (untrusted.isEmpty()) {
       schedule.restart();
       return;

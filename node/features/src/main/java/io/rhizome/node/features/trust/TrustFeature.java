@@ -34,7 +34,7 @@ public final class TrustFeature implements Feature {
     this.node = node;
     this.certificates = certificates;
     repair =
-        new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::isOperator);
+        new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::current);
     terms = new TermRenewal(node, certificates);
     Path authority = node.config().identity().authority();
     certification = authority == null ? null : new Certification(node, certificates, authority);

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.origins.OperatorStatements;
+import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.core.identity.origins.SignedMesh;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
@@ -29,13 +31,18 @@ final class DeliveredPolicyTest {
     Enrollments before = Enrollments.of(mesh.store.snapshot());
     Change admission = SignedMesh.admission(EnrollmentKind.OPERATOR, "successor", successor);
     PolicyImage delivered = mesh.commit(mesh.sign(former, Proof.By.OPERATOR, List.of(admission)));
+    // This node has the revocation, and has never seen the successor.
     Enrollments after =
-        Enrollments.of(mesh.revoke(mesh.operator, EnrollmentKind.OPERATOR, former).snapshot());
+        Enrollments.of(
+            mesh.revoke(mesh.operator, EnrollmentKind.OPERATOR, former)
+                .snapshot()
+                .with(admission.key(), null));
 
+    OriginSignatures signatures = mesh.verifier.signatures().orElseThrow();
     for (Identity signer : List.of(former, successor)) {
       EpochStatement epoch = epochBy(mesh, signer);
-      assertThat(DeliveredPolicy.isSignedIn(delivered, epoch, before)).isTrue();
-      assertThat(DeliveredPolicy.isSignedIn(delivered, epoch, after)).isFalse();
+      assertThat(OperatorStatements.prove(epoch, before.trust(), delivered, signatures)).isTrue();
+      assertThat(OperatorStatements.prove(epoch, after.trust(), delivered, signatures)).isFalse();
     }
   }
 

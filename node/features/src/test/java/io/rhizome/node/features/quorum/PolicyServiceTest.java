@@ -63,7 +63,7 @@ class PolicyServiceTest {
             "mesh",
             voter -> false,
             store,
-            new PolicyRecoveryPort(Optional::empty, (order, force) -> recovered(order)),
+            new PolicyRecoveryPort(Optional::empty, (order, force, newerFrom) -> recovered(order)),
             awaited::get);
     policy.refuseLosses(proposal -> CompletableFuture.completedFuture(losses));
     server = InProcessServerBuilder.forName(name).addService(policy).build().start();

@@ -61,7 +61,7 @@ class QuorumRecoveryTest {
   }
 
   private static CompletableFuture<Long> order(VirtualMember run, EpochStatement order) {
-    return run.member.recover(order, false).toCompletableFuture();
+    return run.member.recover(order, false, same -> same).toCompletableFuture();
   }
 
   private void goesOnAlone(VirtualMember run, EpochStatement order) {

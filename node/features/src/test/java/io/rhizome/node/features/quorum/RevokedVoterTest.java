@@ -142,7 +142,8 @@ class RevokedVoterTest {
         await()
             .atMost(SOON)
             .until(() -> member.store().status().ageNanos() > Duration.ofSeconds(3).toNanos());
-        assertThat(member.recover(order, false).toCompletableFuture().join()).isEqualTo(1_000_000L);
+        assertThat(member.recover(order, false, same -> same).toCompletableFuture().join())
+            .isEqualTo(1_000_000L);
         assertThat(member.store().status().voters()).containsExactly(STAYS);
         assertThat(write(member.store()).join()).isEqualTo(1_000_001L);
       }

@@ -34,7 +34,7 @@ public final class AddressCalls {
   static final Duration CALL_TIME = Duration.ofSeconds(15);
 
   /** Holds the admissions of the largest mesh. */
-  static final int MAX_MESSAGE_BYTES = PolicyLimits.MAX_ORIGINS_BYTES;
+  static final int MAX_MESSAGE_BYTES = PolicyLimits.MAX_IMAGE_BYTES;
 
   /** The link to an address is unknown, so the time-outs suit a satellite's. */
   private static final Duration ROUND_TRIP = Duration.ofSeconds(1);

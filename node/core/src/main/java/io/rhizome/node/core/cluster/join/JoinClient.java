@@ -29,6 +29,7 @@ import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public final class JoinClient {
    */
   private static final long JOIN_MINUTES = 15;
 
-  private static final int MAX_MESSAGE_BYTES = 32 << 20;
+  private static final int MAX_MESSAGE_BYTES = PolicyLimits.MAX_IMAGE_BYTES;
 
   private final Identity self;
   private final MeshTls tls;

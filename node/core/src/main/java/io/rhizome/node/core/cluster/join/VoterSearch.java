@@ -82,6 +82,7 @@ public final class VoterSearch {
   private final Warrants warrants;
   private final BackgroundTask saving;
   private final SlowingSchedule collecting = new SlowingSchedule();
+  private final SlowingSchedule proving = new SlowingSchedule();
 
   /** The believed voters that this node's store does not know. */
   private final Set<NodeId> found = new TreeSet<>();
@@ -94,6 +95,7 @@ public final class VoterSearch {
   private long epochAskedNanos;
   private long epochPauseNanos;
   private int turn;
+  private String unproven = "";
 
   /**
    * The parts of the node that the search uses. None may block.
@@ -146,6 +148,7 @@ public final class VoterSearch {
       pauseNanos = 0;
       nextNanos = nowNanos;
       collect(nowNanos, status.voters());
+      seekProof(nowNanos);
       if (status.role() == PolicyStatus.Role.LEADER) {
         exchangeEpochs(nowNanos);
       }
@@ -180,6 +183,25 @@ public final class VoterSearch {
         .forEach(voter -> askMember(voter, false));
   }
 
+  /** Outdated voters confirm each other, so a node that has heard of a recovery must ask itself. */
+  private void seekProof(long nowNanos) {
+    if (unproven.isEmpty()) {
+      proving.restart();
+    }
+    unproven = epochs.unproven();
+    if (!unproven.isEmpty() && proving.isDue(nowNanos)) {
+      proving.onAttempt(nowNanos);
+      askSomeMembers();
+    }
+  }
+
+  private void askSomeMembers() {
+    List<NodeId> members = usableMembers();
+    for (int i = 0; i < Math.min(MEMBERS_AT_ONCE, members.size()); i++) {
+      askMember(members.get(Math.floorMod(turn++, members.size())), false);
+    }
+  }
+
   private void exchangeEpochs(long nowNanos) {
     List<Endpoint> present =
         ports.membership().get().members().values().stream()
@@ -203,10 +225,7 @@ public final class VoterSearch {
     }
     pauseNanos = PAUSE_NANOS.next(pauseNanos);
     nextNanos = nowNanos + pauseNanos;
-    List<NodeId> members = usableMembers();
-    for (int i = 0; i < Math.min(MEMBERS_AT_ONCE, members.size()); i++) {
-      askMember(members.get(Math.floorMod(turn++, members.size())), false);
-    }
+    askSomeMembers();
     ports.leads().get().forEach(lead -> askAt(lead, false));
   }
 
@@ -261,7 +280,10 @@ public final class VoterSearch {
   }
 
   private void onAnswer(NodeId peer, FindVotersResponse answer, boolean withAdmissions) {
-    Epochs.Standing standing = epochs.learnEpoch(answer.getEpoch().toByteArray());
+    Epochs.Standing standing =
+        epochs.learnEpoch(
+            answer.getEpoch().toByteArray(),
+            epoch -> admissions.proves(answer.getOperators().toByteArray(), epoch));
     if (!answer.getRevocation().isEmpty() && enrolled.current().isProtected()) {
       revocations
           .verifyReport(self.nodeId(), answer.getSignedRevocation().toByteArray())
@@ -374,6 +396,9 @@ public final class VoterSearch {
     }
     FindVotersResponse.Builder answer =
         FindVotersResponse.newBuilder().setWarrants(warrants.all()).setEpoch(epoch());
+    if (!epoch().isEmpty() && !request.getEpoch().equals(epoch())) {
+      answer.setOperators(ByteString.copyFrom(admissions.encodeOperators()));
+    }
     MembershipView view = ports.membership().get();
     for (NodeId voter : status.voters()) {
       answer

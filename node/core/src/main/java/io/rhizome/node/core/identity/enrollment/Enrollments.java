@@ -10,6 +10,7 @@ import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.Digest;
 import java.security.PublicKey;
 import java.util.Collection;
 import java.util.Collections;
@@ -66,7 +67,7 @@ public final class Enrollments implements EnrolledMembers {
   }
 
   /** Reads the members from a later policy; only changed resources are read. */
-  Enrollments after(PolicySnapshot next) {
+  public Enrollments after(PolicySnapshot next) {
     SortedMap<ResourceKey, Resource> kept = new TreeMap<>(next.resources());
     kept.keySet()
         .removeIf(
@@ -328,5 +329,15 @@ public final class Enrollments implements EnrolledMembers {
   public boolean verify(NodeId signer, byte[] message, byte[] signature) {
     Roster.Entry entry = nodes.getOrDefault(signer, operators.get(signer));
     return entry != null && PublicKeys.verify(entry.key(), message, signature);
+  }
+
+  /** The rule for the signatures of these members' operators. */
+  public OperatorTrust trust() {
+    return OperatorTrust.of(policy);
+  }
+
+  @Override
+  public boolean trusts(NodeId signer, Digest subject, byte[] message, byte[] signature) {
+    return trust().accepts(signer, subject, message, signature);
   }
 }

@@ -8,6 +8,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.store.Digest;
 import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
@@ -134,5 +135,10 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   @Override
   public boolean verify(NodeId signer, byte[] message, byte[] signature) {
     return current.verify(signer, message, signature);
+  }
+
+  @Override
+  public boolean trusts(NodeId signer, Digest subject, byte[] message, byte[] signature) {
+    return current.trusts(signer, subject, message, signature);
   }
 }

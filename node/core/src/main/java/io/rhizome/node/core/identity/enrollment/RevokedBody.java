@@ -10,14 +10,16 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The body of {@code Revoked}.
  *
  * @param name the key's former name
  * @param reason a human-readable reason
+ * @param handover the signatures of a revoked operator that stay valid; null if none do
  */
-public record RevokedBody(String name, String reason) {
+public record RevokedBody(String name, String reason, @Nullable Handover handover) {
   /** The reason that {@code rhizome node retire} gives. */
   public static final String RETIRED = "retired";
 
@@ -32,6 +34,14 @@ public record RevokedBody(String name, String reason) {
       throw new IllegalArgumentException(
           "reason: at most %d characters, not %d".formatted(MAX_REASON, reason.length()));
     }
+  }
+
+  public RevokedBody(String name, String reason) {
+    this(name, reason, null);
+  }
+
+  public RevokedBody with(@Nullable Handover next) {
+    return new RevokedBody(name, reason, next);
   }
 
   /** Uses the display name if it is valid in policy, otherwise the admitted name. */
@@ -58,6 +68,9 @@ public record RevokedBody(String name, String reason) {
   /** The resource's body in policy. */
   public String text() {
     ObjectNode body = EnrollmentJson.MAPPER.createObjectNode();
+    if (handover != null) {
+      handover.write(body.putObject("handover"));
+    }
     body.put("name", name);
     body.put("reason", reason);
     return body.toString();
@@ -66,6 +79,9 @@ public record RevokedBody(String name, String reason) {
   /** Reads what {@link #text} wrote. */
   public static RevokedBody parse(ResourceKey key, String body) {
     JsonNode json = EnrollmentJson.read(key, body);
-    return new RevokedBody(json.path("name").asText(), json.path("reason").asText());
+    return new RevokedBody(
+        json.path("name").asText(),
+        json.path("reason").asText(),
+        Handover.read(json.path("handover")));
   }
 }

@@ -15,6 +15,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
+import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
@@ -131,5 +132,15 @@ public record AdmissionExchange(
     } catch (IllegalArgumentException e) {
       throw denied("they are malformed: " + e.getMessage());
     }
+  }
+
+  /** Encodes this node's {@link OperatorStatements} for a member that lacks its epoch. */
+  public byte[] encodeOperators() {
+    return PolicyCodec.encode(OperatorStatements.of(store.image()));
+  }
+
+  /** Returns whether a peer's {@link #encodeOperators} proves the signer of an epoch. */
+  public boolean proves(byte[] operators, EpochStatement epoch) {
+    return operators.length > 0 && verifier.proves(PolicyCodec.image(operators), epoch);
   }
 }

@@ -93,6 +93,14 @@ public final class MeshVerifier implements PolicyVerifier {
     return Optional.ofNullable(protectionOf(known.get().policy())).map(this::signatures);
   }
 
+  /** Returns whether the {@link OperatorStatements} of a policy prove the signer of an epoch. */
+  public boolean proves(PolicyImage offered, EpochStatement order) {
+    return order.mesh().equals(mesh)
+        && signatures()
+            .filter(check -> OperatorStatements.prove(order, known.get().trust(), offered, check))
+            .isPresent();
+  }
+
   private OriginSignatures signatures(String protection) {
     Root last = root;
     if (last == null || !last.body().equals(protection)) {

@@ -6,7 +6,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.JoinRules;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
@@ -109,14 +108,6 @@ public final class OriginSignatures {
     List<String> ids = new ArrayList<>(List.of(proposal.proof().subject()));
     delegation(proposal).ifPresent(delegation -> ids.add(delegation.delegate().toString()));
     return ids;
-  }
-
-  /** Returns whether any signer in an origin's chain is revoked among these members. */
-  public static boolean restsOnRevokedKey(Origin origin, Enrollments members) {
-    return origin.chain().stream()
-        .flatMap(link -> signers(link.proposal()).stream())
-        .map(EnrollmentKind.REVOKED::key)
-        .anyMatch(key -> members.policy().resources().containsKey(key));
   }
 
   private static Optional<Delegation> delegation(Proposal proposal) {

@@ -6,6 +6,7 @@ import static io.rhizome.node.core.identity.origins.OriginSignatures.signerKey;
 
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
@@ -52,6 +53,10 @@ final class PolicyTransition {
   private final OriginSignatures signatures;
   private final Side held;
   private final Side next;
+
+  /** Knows only committed revocations, because all voters must decide alike. */
+  private final OperatorTrust trust;
+
   private final Map<Use, Origin> joins = new HashMap<>();
   private final Map<String, List<Map.Entry<ResourceKey, Origin>>> tombstones = new HashMap<>();
 
@@ -92,6 +97,7 @@ final class PolicyTransition {
     this.signatures = signatures;
     this.held = held;
     this.next = next;
+    trust = new OperatorTrust(held.image());
   }
 
   void check() throws PolicyException {
@@ -211,7 +217,7 @@ final class PolicyTransition {
           throw conflict(
               "it was made at version %d, which is not recent".formatted(proposal.basis()));
         }
-        if (held.has(signer)) {
+        if (trust.isOperator(signer.name())) {
           return;
         }
       } else if (isGrantHeld(link, signer)) {
@@ -248,7 +254,7 @@ final class PolicyTransition {
 
   private void requireNotRevoked(Origin link) throws PolicyException {
     for (String signer : OriginSignatures.signers(link.proposal())) {
-      if (held.has(EnrollmentKind.REVOKED.key(signer))) {
+      if (trust.isRevoked(signer)) {
         throw conflict("it rests on a signature of %s, which was revoked".formatted(signer));
       }
     }

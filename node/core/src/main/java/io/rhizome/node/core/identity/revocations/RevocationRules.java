@@ -24,12 +24,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides what a node accepts, given the revocations that it has. What the node has seen first
  * wins, so a revoked key revokes nothing there.
  */
 record RevocationRules(RevocationSet set, Enrollments members) {
+  private static final Logger log = LoggerFactory.getLogger(RevocationRules.class);
   private static final String LAST_OPERATOR =
       "the last operator cannot be taken away; admit another first";
 
@@ -55,21 +58,42 @@ record RevocationRules(RevocationSet set, Enrollments members) {
     }
   }
 
-  /**
-   * Follows the grants to an operator that this node knows. Its own grant may be by a former one.
-   */
   private void requireTrustedOperator(Origin origin) throws PolicyException {
-    for (Origin link : origin.chain()) {
-      for (ResourceKey signer : RevocationSet.signersOf(link.proposal())) {
-        if (set.ends(signer) || members.revoked(NodeId.parse(signer.name())).isPresent()) {
-          throw revoked(signer);
-        }
-      }
-      String operator = link.proposal().proof().subject();
-      if (members.isOperator(NodeId.parse(operator)) || set.hasSigner(operator)) {
-        return;
+    for (ResourceKey signer : RevocationSet.signersOf(origin.proposal())) {
+      if (set.ends(signer) || members.trust().isRevoked(signer.name())) {
+        throw revoked(signer);
       }
     }
+    if (!members.trust().accepts(origin)) {
+      throw denied("a revoked operator admitted its signer");
+    }
+  }
+
+  /**
+   * Adds the new and valid ones of some revocations to the set, in their order, and returns them.
+   */
+  List<Origin> addValid(List<Origin> offered, OriginSignatures signatures, long nowMillis) {
+    List<Origin> accepted = new ArrayList<>();
+    RevocationRules rules = this;
+    for (Origin origin : offered) {
+      try {
+        if (!set.lacks(origin)) {
+          continue;
+        }
+        rules.requireSigned(origin, signatures);
+        rules.requireTimely(origin.proposal(), nowMillis);
+        if (set.add(origin)) {
+          accepted.add(origin);
+          if (RevocationSet.endsOperator(origin)) {
+            rules =
+                new RevocationRules(set, rules.members.after(set.applyTo(rules.members.policy())));
+          }
+        }
+      } catch (PolicyException | IllegalArgumentException e) {
+        log.debug("a revocation is refused: {}", e.getMessage());
+      }
+    }
+    return accepted;
   }
 
   /** Refuses what a leader would refuse too: an expired sign-in, and a mesh without members. */

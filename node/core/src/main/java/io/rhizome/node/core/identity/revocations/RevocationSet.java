@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity.revocations;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
@@ -19,7 +20,6 @@ import io.rhizome.node.policy.ResourceKey;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -57,21 +58,23 @@ public final class RevocationSet {
   /** The memory that is counted for each credential. */
   private static final int CREDENTIAL_BYTES = 200;
 
+  private static final String RETIRED_SUFFIX = "\"reason\":\"" + RevokedBody.RETIRED + "\"}";
+
   private final List<Origin> origins;
   private final Map<ResourceKey, Origin> credentials;
-
-  /** The signers in the chains of the origins. Each was admitted when its origin was taken. */
-  private final Set<String> signers;
 
   /** The successors of revoked nodes, each with the revocation of its predecessor. */
   private final Map<String, Origin> successors;
 
   private long bytes;
 
+  /** The size of the retirements of nodes, which have {@link #MAX_BYTES} of their own. */
+  private long retiredBytes;
+
   RevocationSet() {
     origins = new ArrayList<>();
     credentials = new HashMap<>();
-    signers = new HashSet<>();
+
     successors = new HashMap<>();
   }
 
@@ -79,7 +82,7 @@ public final class RevocationSet {
     RevocationSet copy = new RevocationSet();
     copy.origins.addAll(origins);
     copy.credentials.putAll(credentials);
-    copy.signers.addAll(signers);
+    copy.retiredBytes = retiredBytes;
     copy.successors.putAll(successors);
     copy.bytes = bytes;
     return copy;
@@ -98,7 +101,9 @@ public final class RevocationSet {
     Proposal proposal = origin.proposal();
     Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
     int encoded = PolicyCodec.encode(origin).length;
-    long after = bytes + encoded + (long) CREDENTIAL_BYTES * revoked.size();
+    boolean retires = isRetirement(origin);
+    long after =
+        (retires ? retiredBytes : bytes) + encoded + (long) CREDENTIAL_BYTES * revoked.size();
     boolean mayUseReserve =
         proposal.proof().by() == Proof.By.OPERATOR
             && OriginSignatures.signers(proposal).size() == 1
@@ -106,10 +111,14 @@ public final class RevocationSet {
     if (encoded > MAX_ORIGIN_BYTES || after > MAX_BYTES + (mayUseReserve ? RESERVED_BYTES : 0)) {
       return false;
     }
-    bytes = after;
+    if (retires) {
+      retiredBytes = after;
+    } else {
+      bytes = after;
+    }
     origins.add(origin);
     revoked.forEach(credential -> credentials.putIfAbsent(credential, origin));
-    origin.chain().forEach(link -> signers.add(link.proposal().proof().subject()));
+
     return true;
   }
 
@@ -173,8 +182,33 @@ public final class RevocationSet {
         .anyMatch(origin -> origin != null && origin.proposal().equals(proposal));
   }
 
-  boolean hasSigner(String id) {
-    return signers.contains(id);
+  static boolean endsOperator(Origin origin) {
+    return RevokedCredentials.of(origin.proposal()).stream()
+        .anyMatch(key -> key.kind().equals(EnrollmentKind.OPERATOR.text()));
+  }
+
+  private static boolean isRetirement(Origin origin) {
+    return !endsOperator(origin)
+        && origin.proposal().changes().stream()
+            .filter(RevokedCredentials::putsRevoked)
+            .anyMatch(change -> String.valueOf(change.body()).endsWith(RETIRED_SUFFIX));
+  }
+
+  /**
+   * Applies the replacements of operators that a policy lacks. Whoever has revoked an operator is
+   * learned in the same step, so that a node is never left without one.
+   */
+  public PolicyImage replaceOperators(PolicyImage policy) {
+    OperatorTrust trust = new OperatorTrust(policy);
+    for (Origin origin : origins) {
+      if (OperatorTrust.changesOfOperators(origin).stream()
+          .filter(change -> change.body() == null)
+          .map(change -> change.key().name())
+          .anyMatch(Predicate.not(trust::isRevoked))) {
+        trust = trust.after(origin);
+      }
+    }
+    return trust.policy();
   }
 
   /** Returns whether a key is revoked as a node and as a sign-in. */
@@ -260,7 +294,8 @@ public final class RevocationSet {
   }
 
   /** Returns a policy as it would be with all these revocations; the same one if it has them. */
-  public PolicySnapshot applyTo(PolicySnapshot policy) {
+  public PolicySnapshot applyTo(PolicySnapshot committed) {
+    PolicySnapshot policy = replaceOperators(new PolicyImage(committed, List.of())).snapshot();
     Map<ResourceKey, Origin> differences = differences(policy);
     if (differences.isEmpty()) {
       return policy;

@@ -259,24 +259,8 @@ public final class Revocations {
     if (check == null || offered.stream().noneMatch(set::lacks)) {
       return List.of();
     }
-    RevocationSet draft = set.copy();
-    RevocationRules rules = new RevocationRules(draft, enrolled.current());
-    long nowMillis = nowMillis();
-    List<Origin> accepted = new ArrayList<>();
-    for (Origin origin : offered) {
-      try {
-        if (draft.lacks(origin)) {
-          rules.requireSigned(origin, check);
-          rules.requireTimely(origin.proposal(), nowMillis);
-          if (draft.add(origin)) {
-            accepted.add(origin);
-          }
-        }
-      } catch (PolicyException | IllegalArgumentException e) {
-        log.debug("a revocation is refused: {}", e.getMessage());
-      }
-    }
-    return accepted;
+    return new RevocationRules(set.copy(), enrolled.current())
+        .addValid(offered, check, nowMillis());
   }
 
   private long nowMillis() {

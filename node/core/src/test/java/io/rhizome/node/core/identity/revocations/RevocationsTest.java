@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.Delegation;
+import io.rhizome.node.core.identity.Signing;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Handover;
 import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
@@ -23,10 +25,15 @@ import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyMachine;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.RevocationRoom;
+import io.rhizome.store.Digest;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,6 +43,8 @@ import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -509,5 +518,111 @@ final class RevocationsTest {
 
     assertThat(failureOf(deletion(mesh.operator))).doesNotContain(HOLDS);
     assertThat(node.offer(new Origin(deletion(mesh.operator), null))).isZero();
+  }
+
+  private Proposal handingOver(Identity signer, Identity old, Handover handover) {
+    return mesh.sign(
+        signer,
+        Proof.By.OPERATOR,
+        new RevokedBody("gone", "", handover)
+            .changes(
+                mesh.store.snapshot(), mesh.resource(EnrollmentKind.OPERATOR.key(old.nodeId()))));
+  }
+
+  private boolean trustsModel(Identity named, Identity signer, Digest id) {
+    byte[] message = SignedManifest.signedBytes(id);
+    return Signing.ofManifests(node.enrolled)
+        .trusted(named.nodeId().bytes(), message, signer.sign(message));
+  }
+
+  @Test
+  void theLargestHandoverFitsAndKeepsOnlyTrueSignaturesOfWhatItNames() {
+    List<Digest> kept =
+        IntStream.range(0, Handover.MAX_KEPT).mapToObj(i -> Digest.sha256(new byte[i])).toList();
+    mesh.commit(
+        handingOver(mesh.operator, alice, Handover.sign(alice.publicKey(), mesh.operator, kept)));
+    node.catchUp();
+
+    assertThat(trustsModel(alice, alice, kept.get(0))).isTrue();
+    assertThat(trustsModel(alice, mesh.second, kept.get(0))).isFalse();
+    assertThat(trustsModel(alice, alice, Digest.sha256(new byte[] {1}))).isFalse();
+  }
+
+  @Test
+  void aHandoverThatItsHeirDidNotSignKeepsNothing() {
+    Digest model = Digest.sha256(new byte[0]);
+    Handover own = Handover.sign(alice.publicKey(), alice, List.of(model));
+    assertThat(
+            node.offer(
+                originOf(
+                    handingOver(
+                        alice,
+                        alice,
+                        new Handover(
+                            own.key(), mesh.operator.nodeId(), own.kept(), own.signature())))))
+        .isOne();
+
+    assertThat(trustsModel(alice, alice, model)).isFalse();
+  }
+
+  @Test
+  void anOperatorThatWasOnlyLearnedEndsWithTheKeyThatAdmittedIt() throws IOException {
+    Identity stranger = mesh.identity("stranger");
+    Origin admission =
+        originOf(
+            mesh.sign(
+                alice,
+                Proof.By.OPERATOR,
+                List.of(SignedMesh.admission(EnrollmentKind.OPERATOR, "b", stranger))));
+    NodeId nobody = mesh.identity("nobody").nodeId();
+    node.offer(
+        new Origin(
+            mesh.sign(
+                stranger,
+                Proof.By.OPERATOR,
+                List.of(
+                    Change.delete(EnrollmentKind.OPERATOR.key(nobody), Change.ANY), ban(nobody))),
+            admission));
+    assertThat(node.enrolled.isOperator(stranger.nodeId())).isTrue();
+
+    node.offer(originOf(revocation(mesh.operator, EnrollmentKind.OPERATOR, alice)));
+
+    assertThat(node.enrolled.isOperator(stranger.nodeId())).isFalse();
+    assertThat(start().enrolled.isOperator(stranger.nodeId())).isFalse();
+  }
+
+  @Test
+  void retiredNodesTakeNoRoomFromOtherRevocationsNorFromAnExpandedPolicy() {
+    RevokedBody retired = new RevokedBody("box", RevokedBody.RETIRED);
+    Proposal retirement =
+        mesh.sign(
+            alice,
+            Proof.By.OPERATOR,
+            retired.changes(
+                mesh.store.snapshot(),
+                mesh.resource(EnrollmentKind.NODE.key(mesh.second.nodeId()))));
+    assertThat(node.offer(originOf(retirement))).isOne();
+    assertThat(node.revocations.current().bytes()).isZero();
+
+    SortedMap<ResourceKey, Resource> full = new TreeMap<>();
+    IntStream.range(0, PolicyLimits.MAX_RESOURCES)
+        .mapToObj(i -> EnrollmentKind.REVOKED.key("n" + i))
+        .forEach(key -> full.put(key, new Resource(key, 1, retired.text(), "", 0)));
+    PolicyMachine voter =
+        new PolicyMachine(
+            new PolicyImage(new PolicySnapshot(mesh.store.snapshot().version(), full), List.of()));
+    Proposal more =
+        mesh.byOperator(
+            SignedMesh.admission(EnrollmentKind.NODE, "a", mesh.first),
+            SignedMesh.admission(EnrollmentKind.NODE, "b", mesh.second));
+    assertThat(voter.decide(more, 0)).isInstanceOf(Decision.Refused.class);
+    for (Proposal next :
+        List.of(
+            mesh.byOperator(Change.put(RevocationRoom.MARK, retired.text(), Change.ABSENT)),
+            more)) {
+      voter.replay(((Decision.Commit) voter.decide(next, 0)).record());
+    }
+    assertThat(PolicyCodec.image(PolicyCodec.encode(voter.image())).snapshot().resources())
+        .hasSize(PolicyLimits.MAX_RESOURCES + 3);
   }
 }

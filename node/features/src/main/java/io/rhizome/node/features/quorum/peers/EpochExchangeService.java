@@ -3,11 +3,17 @@ package io.rhizome.node.features.quorum.peers;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AcquaintRequest;
 import io.rhizome.mesh.v1.AcquaintResponse;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
+import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -17,8 +23,17 @@ public final class EpochExchangeService
     extends AcquaintanceServiceGrpc.AcquaintanceServiceImplBase {
   private final Epochs epochs;
   private final Supplier<PolicyStatus> status;
+  private final Function<NodeId, PolicyImage> policy;
+  private final Executor blocking;
 
-  public EpochExchangeService(Epochs epochs, Supplier<PolicyStatus> status) {
+  /** Creates the service. {@code policy} gives what a caller may have for a recovery. */
+  public EpochExchangeService(
+      Epochs epochs,
+      Supplier<PolicyStatus> status,
+      Function<NodeId, PolicyImage> policy,
+      Executor blocking) {
+    this.policy = policy;
+    this.blocking = blocking;
     this.epochs = epochs;
     this.status = status;
   }
@@ -32,6 +47,20 @@ public final class EpochExchangeService
             .setEpoch(ByteString.copyFrom(epochs.encoded()))
             .setVersion(now.version());
     now.voters().forEach(voter -> answer.addVoters(ByteString.copyFrom(voter.bytes())));
+    if (request.getWithPolicy()) {
+      NodeId caller = CallingPeer.KEY.get();
+      blocking.execute(
+          () ->
+              send(
+                  answer.setPolicy(ByteString.copyFrom(PolicyCodec.encode(policy.apply(caller)))),
+                  observer));
+    } else {
+      send(answer, observer);
+    }
+  }
+
+  private static void send(
+      AcquaintResponse.Builder answer, StreamObserver<AcquaintResponse> observer) {
     observer.onNext(answer.build());
     observer.onCompleted();
   }

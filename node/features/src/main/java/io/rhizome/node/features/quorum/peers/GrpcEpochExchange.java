@@ -8,6 +8,9 @@ import io.rhizome.mesh.v1.AcquaintResponse;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SortedSet;
@@ -18,6 +21,7 @@ import java.util.concurrent.Executor;
 /** Exchanges epochs with other nodes, as the client of {@link EpochExchangeService}. */
 public final class GrpcEpochExchange {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(5);
   private static final int MAX_VOTERS = 16;
 
   private final PeerCalls calls;
@@ -47,6 +51,17 @@ public final class GrpcEpochExchange {
             PeerCalls.within(TIMEOUT).withExecutor(threads)),
         this::decode,
         error -> new IOException(String.valueOf(error.getMessage()), error));
+  }
+
+  /** Fetches a node's policy, unverified. */
+  public CompletionStage<PolicyImage> fetchPolicy(NodeId node) {
+    return calls
+        .call(
+            node,
+            AcquaintanceServiceGrpc.getAcquaintMethod(),
+            AcquaintRequest.newBuilder().setWithPolicy(true).build(),
+            PeerCalls.within(FETCH_TIMEOUT).withMaxInboundMessageSize(PolicyLimits.MAX_IMAGE_BYTES))
+        .thenApplyAsync(answer -> PolicyCodec.image(answer.getPolicy().toByteArray()), threads);
   }
 
   private PeerPolicy decode(AcquaintResponse response) throws IOException {

@@ -92,7 +92,7 @@ class AccessGuardTest {
                     policy.store(),
                     new PolicyRecoveryPort(
                         Optional::empty,
-                        (epoch, force) ->
+                        (epoch, force, newerFrom) ->
                             CompletableFuture.failedFuture(
                                 new UnsupportedOperationException("nobody recovers here"))),
                     () -> false))

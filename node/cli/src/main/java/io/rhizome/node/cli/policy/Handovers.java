@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Handover;
+import io.rhizome.node.core.identity.enrollment.OperatorTrust;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.store.Digest;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PolicyStatusResponse;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Makes the {@link Handover} in the revocation of an operator. */
+public final class Handovers {
+  private Handovers() {}
+
+  /** Returns the handovers of a policy. */
+  public static Stream<Handover> in(PolicySnapshot policy) {
+    return policy.list(EnrollmentKind.REVOKED.text()).values().stream()
+        .flatMap(
+            revoked ->
+                Stream.ofNullable(RevokedBody.parse(revoked.key(), revoked.body()).handover()));
+  }
+
+  /** Returns false if the called node or a voter in reach runs release 0.5, which refuses one. */
+  public static boolean areTaken(NodeOption node, PolicyView view) {
+    List<NodeInfo> voters =
+        view.nodes().stream()
+            .filter(
+                each ->
+                    !each.getSelf()
+                        && NodeChoice.isUp(each)
+                        && view.voters().contains(each.getNodeId()))
+            .toList();
+    return view.status().getTakesHandovers()
+        && NodeAnswer.askEach(node, voters, (client, voter) -> PolicyStatuses.status(client))
+            .stream()
+            .flatMap(answer -> Stream.ofNullable(answer.value()))
+            .allMatch(PolicyStatusResponse::getTakesHandovers);
+  }
+
+  /**
+   * Signs a handover. It keeps the present epoch and the operators that stay, without which an
+   * absent node could not follow the mesh, and then as many of the manifests as fit.
+   */
+  public static Handover sign(
+      PolicyView view,
+      PublicKey revoked,
+      Identity heir,
+      Set<String> leaving,
+      Collection<Digest> manifests) {
+    List<Digest> kept = new ArrayList<>();
+    if (view.epoch() > 0) {
+      kept.add(
+          Handover.subjectOf(
+              new EpochStatement(
+                  view.mesh(),
+                  view.epoch(),
+                  NodeId.parse(view.status().getEpochNode()),
+                  heir.nodeId(),
+                  Bytes.EMPTY)));
+    }
+    view.snapshot().list(EnrollmentKind.OPERATOR.text()).keySet().stream()
+        .filter(key -> !leaving.contains(key.name()))
+        .forEach(key -> kept.add(Handover.subjectOf(NodeId.parse(key.name()))));
+    kept.addAll(manifests);
+    return Handover.sign(revoked, heir, kept.stream().distinct().limit(Handover.MAX_KEPT).toList());
+  }
+
+  /** Lets a committed revocation keep further manifests. Returns those that it does not keep. */
+  public static List<Digest> extend(
+      NodeOption node, PolicyView view, String id, Collection<Digest> manifests)
+      throws IOException {
+    OperatorTrust trust = OperatorTrust.of(view.snapshot());
+    Predicate<Digest> counts = subject -> trust.counts(NodeId.parse(id), subject);
+    List<Digest> missing = manifests.stream().filter(counts.negate()).toList();
+    Resource revoked = view.find(EnrollmentKind.REVOKED.key(id)).orElse(null);
+    PublicKey key = new PolicyNames(view).operatorKeys().get(id);
+    if (missing.isEmpty()
+        || key == null
+        || revoked == null
+        || revoked.version() > view.snapshot().version()
+        || !areTaken(node, view)) {
+      return missing;
+    }
+    Stream<Digest> earlier =
+        trust.handoverOf(NodeId.parse(id)).stream()
+            .flatMap(old -> old.kept().stream())
+            .filter(counts);
+    Handover next =
+        sign(
+            view,
+            key,
+            node.operator.load(),
+            Set.of(),
+            Stream.concat(earlier, missing.stream()).toList());
+    view.propose(
+        List.of(
+            Change.put(
+                revoked.key(),
+                RevokedBody.parse(revoked.key(), revoked.body()).with(next).text(),
+                revoked.version())));
+    return missing.stream().filter(each -> !next.kept().contains(each)).toList();
+  }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.policy;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The room that revoked keys have beside the {@link PolicyLimits}. No revocation is ever dropped,
+ * so without it a fleet that replaces its machines would fill policy.
+ *
+ * <p>Release 0.5 cannot read so large a policy, and stored logs must be decided as before. The room
+ * therefore exists only once an operator has written {@link #MARK}.
+ *
+ * @param resources the number of revoked keys that count against no limit
+ */
+public record RevocationRoom(int resources) {
+  /** The revocation of the id zero, which no key has. Like any other, it outlasts recoveries. */
+  public static final ResourceKey MARK = new ResourceKey("Revoked", "a".repeat(52));
+
+  /** So many keep a full image within {@link PolicyLimits#MAX_IMAGE_BYTES}. */
+  public static final int MAX_RESOURCES = 30_000;
+
+  private static final int BODY_BYTES = 64;
+  private static final int ORIGIN_BYTES = 900;
+
+  /** Returns the room that is in use in a policy, after some changes. */
+  public static RevocationRoom in(Map<ResourceKey, Resource> policy, List<Change> changes) {
+    List<ResourceKey> added =
+        changes.stream()
+            .filter(change -> change.body() != null)
+            .map(Change::key)
+            .filter(key -> !policy.containsKey(key))
+            .toList();
+    if (!policy.containsKey(MARK) && !added.contains(MARK)) {
+      return new RevocationRoom(0);
+    }
+    return new RevocationRoom(
+        (int)
+            Stream.concat(policy.keySet().stream(), added.stream())
+                .filter(key -> key.kind().equals(MARK.kind()))
+                .limit(MAX_RESOURCES)
+                .count());
+  }
+
+  /** The allowance for their bodies. */
+  public long stateBytes() {
+    return (long) resources * BODY_BYTES;
+  }
+
+  /** The allowance for their signed proposals. */
+  public long originsBytes() {
+    return (long) resources * ORIGIN_BYTES;
+  }
+}
