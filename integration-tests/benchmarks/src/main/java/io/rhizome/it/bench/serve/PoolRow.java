@@ -38,7 +38,7 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
               "faults",
               2,
               PoolRow::measureFaults,
-              "documents while version 2 replaces version 1, and then while the second holder is killed"),
+              "documents while a rollout switches to version 2, and then while the second holder is killed"),
           new PoolRow(
               "unequal",
               3,
@@ -104,9 +104,9 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
       throws IOException, InterruptedException {
     prepare(pool, 1);
     try (RaceClients documents = new RaceClients(1, done -> sendDocuments(pool, done))) {
-      pool.pull("--version", "2");
-      pool.loadEverywhere();
-      pool.mesh().operate(1, "model", "unload", PoolMesh.MODEL, "--version", "1", "--everywhere");
+      pool.mesh().operate(1, "rollout", "start", PoolMesh.MODEL); pool.pull("--version", "2");
+      pool.mesh().operate(1, "model", "load", PoolMesh.MODEL, "--version=2", "--on=node-2"); pool.mesh().operate(1, "rollout", "complete", PoolMesh.MODEL);
+      
       TimeUnit.SECONDS.sleep(CALM_SECONDS);
       Readings before = pool.takeFaults();
       pool.mesh().node(2).kill();
