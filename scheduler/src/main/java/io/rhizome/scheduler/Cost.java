@@ -17,7 +17,7 @@ public record Cost(long fixedNanos, long nanosPerWork, long idleNanos, long skip
 
   private static final long MIN_HALF_LIFE_NANOS = 1_000_000_000L;
 
-  /** A long run at a slow machine is a dear trial, so its estimate decays more slowly. */
+  /** A long run at a slow machine is an expensive trial, so its estimate decays more slowly. */
   private static final int RUNS_PER_HALF_LIFE = 5;
 
   public Cost {
@@ -47,8 +47,8 @@ public record Cost(long fixedNanos, long nanosPerWork, long idleNanos, long skip
   }
 
   /**
-   * Returns a node's load as a request of this size meets it. A node that was slow once would never
-   * be chosen again, so the run time decays while the model is idle there.
+   * Returns a node's load for a request of this size. A node that was slow once would never be
+   * chosen again, so the run time decays while the model is idle there.
    */
   Load applyTo(Load load, long work) {
     long nanos = nanos(work);

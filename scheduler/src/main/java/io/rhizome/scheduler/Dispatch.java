@@ -419,7 +419,11 @@ public final class Dispatch {
     if (answered.backup && !pending.isEmpty()) {
       resilience.onBackupWon();
     }
-    if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {
+    if (request.isEntering()
+        && !isPinned()
+        && !answered.cold
+        && !answered.stalled
+        && state == State.PENDING) {
       resilience.latencies().add(now, latencyKey(), now - answered.sentNanos - answered.runNanos);
     }
     earnBudget();
@@ -591,7 +595,7 @@ public final class Dispatch {
   private PendingAttempt newAttempt(ClusterView view, Action action) {
     long now = view.nowNanos();
     boolean cold = isCold(view, action);
-    boolean timed = request.isEntering() && request.repeatable() && !cold;
+    boolean timed = request.isEntering() && request.repeatable() && !cold && !isPinned();
     Latencies latencies = resilience.latencies();
     long run = timed ? expectedRunNanos(view, holderOf(view, action)) : 0;
     long allowed = timed ? latencies.timeoutNanos(now, latencyKey(), run) : -1;
@@ -610,6 +614,11 @@ public final class Dispatch {
     attempt.timeoutNanos = after(after(now, attempt.allowedNanos), queue);
     hedgeNanos = hedge < 0 ? NEVER : after(after(now, hedge), queue);
     return attempt;
+  }
+
+  /** True for a request with one allowed holder, such as a part. A time-out could not move it. */
+  private boolean isPinned() {
+    return request.path().only().size() == 1;
   }
 
   private Latencies.Key latencyKey() {

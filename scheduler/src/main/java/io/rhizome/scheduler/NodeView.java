@@ -71,7 +71,7 @@ public record NodeView(
         id, standing, reachability, rttNanos, 0, Load.UNKNOWN, Long.MAX_VALUE, 0, place);
   }
 
-  /** Returns this node as a request with that work meets it; unchanged if the cost is unknown. */
+  /** Returns this node for a request with that work; unchanged if the cost is unknown. */
   public NodeView forWork(@Nullable Cost cost, long work) {
     return cost == null
         ? this

@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,21 +49,26 @@ public final class ShareHolders {
   /** The time for which a holder gets no part after it has rejected one as overloaded. */
   private static final long REST_NANOS = 1_000_000_000L;
 
+  private static final int MAX_ASSUMED_SLOWDOWN = 4;
+
   private final Request whole;
   private final NodeView first;
-  private final BiPredicate<NodeId, NodeId> sameWeights;
+  private final Predicate<NodeId> hasSameWeights;
   private final Cost cost;
-  private final boolean wakesEngines;
+  private final boolean ofEngines;
   private final SortedSet<NodeId> lost;
   private final Map<NodeId, Long> rejectedNanos = new TreeMap<>();
+  private long longestWaitNanos;
 
   private ShareHolders(
-      Request whole, NodeView first, Cost cost, @Nullable BiPredicate<NodeId, NodeId> sameWeights) {
+      Request whole, NodeView first, Cost cost, @Nullable Function<NodeId, Optional<?>> weights) {
     this.whole = whole;
     this.first = first;
     this.cost = cost;
-    this.sameWeights = sameWeights == null ? (one, other) -> true : sameWeights;
-    this.wakesEngines = sameWeights != null && isLong();
+    Optional<?> wanted = weights == null ? Optional.empty() : weights.apply(first.id());
+    this.hasSameWeights =
+        id -> weights == null || (wanted.isPresent() && wanted.equals(weights.apply(id)));
+    this.ofEngines = weights != null;
     this.lost = new TreeSet<>(whole.path().tried());
   }
 
@@ -86,14 +92,14 @@ public final class ShareHolders {
    * Returns the holders of a request; empty if it should run whole.
    *
    * @param choice the router's choice for the whole request
-   * @param sameWeights tells whether two attached engines have the same weights; null for a stored
-   *     model
+   * @param weights identifies the weights of a holder's attached engine, if they are known; null
+   *     for a stored model
    */
   public static Optional<ShareHolders> of(
       Request request,
       ClusterView view,
       Action choice,
-      @Nullable BiPredicate<NodeId, NodeId> sameWeights) {
+      @Nullable Function<NodeId, Optional<?>> weights) {
     if (choice instanceof Action.Refuse) {
       return Optional.empty();
     }
@@ -108,20 +114,35 @@ public final class ShareHolders {
         .map(
             node ->
                 new ShareHolders(
-                    request.withVersion(version),
-                    node,
-                    known == null ? ASSUMED : known,
-                    sameWeights))
+                    request.withVersion(version), node, known == null ? ASSUMED : known, weights))
         .filter(found -> found.offers(view).size() > 1 || found.mayGrow(view));
   }
 
   private boolean isLong() {
-    return cost.nanos(whole.work()) >= MIN_LOAD_NANOS;
+    return Math.max(longestWaitNanos, cost.nanos(whole.work())) >= MIN_LOAD_NANOS;
+  }
+
+  /**
+   * Records the measured time for the rows that wait. If it is long, idle engines get parts too.
+   */
+  public void onWaiting(long nanos) {
+    longestWaitNanos = Math.max(longestWaitNanos, nanos);
+  }
+
+  /** True if a holder still has the weights with which the request began. */
+  public boolean hasSameWeights(NodeId holder) {
+    return hasSameWeights.test(holder);
+  }
+
+  /** True if a holder that has rejected a part will be offered another soon. */
+  public boolean hasResting() {
+    return !rejectedNanos.isEmpty();
   }
 
   private boolean mayGrow(ClusterView view) {
     RouteRules rules = view.rules(whole);
-    return isLong()
+    // The speed of an engine is unknown until parts have run.
+    return (ofEngines || isLong())
         && view.holders(whole.model()).all(whole.version()).stream()
             .flatMap(id -> view.node(id).stream())
             .anyMatch(
@@ -140,7 +161,7 @@ public final class ShareHolders {
   public List<SharePlan.Offer> offers(ClusterView view) {
     rejectedNanos.values().removeIf(then -> view.nowNanos() - then >= REST_NANOS);
     Request rest = whole.withPath(whole.path().withTried(lost));
-    return (wakesEngines ? Candidates.withIdle(rest, view) : Candidates.of(rest, view))
+    return (ofEngines && isLong() ? Candidates.withIdle(rest, view) : Candidates.of(rest, view))
         .all().stream()
             .filter(
                 node ->
@@ -157,6 +178,8 @@ public final class ShareHolders {
     Estimate estimate = node.estimate(whole.bytes());
     long runNanos =
         Objects.requireNonNullElse(view.cost(node.id(), whole.model()), cost).nanos(whole.work());
+    // One slow run must not exclude a holder for ever. If it is that slow, its part is repeated.
+    runNanos = Math.min(runNanos, MAX_ASSUMED_SLOWDOWN * cost.nanos(whole.work()));
     return new SharePlan.Offer(
         node.id(),
         estimate.networkNanos(),
@@ -168,7 +191,7 @@ public final class ShareHolders {
     Place there = node.place();
     Place chosen = first.place();
     String ownSite = view.node(view.self()).map(here -> here.place().site()).orElse("");
-    return sameWeights.test(first.id(), node.id())
+    return hasSameWeights.test(node.id())
         && there.pricePerGb() <= chosen.pricePerGb()
         && there.energyWeight() <= chosen.energyWeight()
         && (there.tier().equals(chosen.tier()) || there.site().equals(ownSite))

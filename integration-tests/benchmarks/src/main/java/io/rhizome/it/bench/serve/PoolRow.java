@@ -104,9 +104,11 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
       throws IOException, InterruptedException {
     prepare(pool, 1);
     try (RaceClients documents = new RaceClients(1, done -> sendDocuments(pool, done))) {
-      pool.mesh().operate(1, "rollout", "start", PoolMesh.MODEL); pool.pull("--version", "2");
-      pool.mesh().operate(1, "model", "load", PoolMesh.MODEL, "--version=2", "--on=node-2"); pool.mesh().operate(1, "rollout", "complete", PoolMesh.MODEL);
-      
+      pool.mesh().operate(1, "rollout", "start", PoolMesh.MODEL);
+      pool.pull("--version", "2");
+      pool.mesh().operate(1, "model", "load", PoolMesh.MODEL, "--version=2", "--on=node-2");
+      pool.mesh().operate(1, "rollout", "complete", PoolMesh.MODEL);
+
       TimeUnit.SECONDS.sleep(CALM_SECONDS);
       Readings before = pool.takeFaults();
       pool.mesh().node(2).kill();

@@ -32,7 +32,7 @@ record LoadDomain(
     Supplier<Optional<Forecast>> ownForecast,
     EngineCache cache,
     PromptHistory prompts) {
-  /** Returns the cluster view with this domain's load, as a request meets it. */
+  /** Returns the cluster view with this domain's load, for one request. */
   ClusterView view(long nowNanos, Request request) {
     return views.current(nowNanos, peers, ownLoad, request);
   }

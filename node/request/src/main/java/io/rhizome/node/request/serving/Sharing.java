@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.BiPredicate;
+import java.util.function.Function;
 
 /**
  * Decides whether a client's request is shared among holders, and connects its {@link SharedRun} to
@@ -71,16 +71,20 @@ final class Sharing {
     if (!ShareHolders.mayGain(request, view)) {
       return Optional.empty();
     }
-    BiPredicate<NodeId, NodeId> sameWeights =
-        (one, other) -> {
-          Optional<Weights> weights = serving.weights(one, request.model());
-          return weights.isPresent() && weights.equals(serving.weights(other, request.model()));
-        };
+    // Equal sizes or equal directories do not prove equal weights.
+    Function<NodeId, Optional<?>> weights =
+        holder ->
+            serving
+                .weights(holder, request.model())
+                .filter(
+                    named ->
+                        named.source() != Weights.Source.GGUF
+                            && named.source() != Weights.Source.DIRECTORY);
     return ShareHolders.of(
         request,
         view,
         serving.route(request, view),
-        node.missing().isStored(request.model(), request.version()) ? null : sameWeights);
+        node.missing().isStored(request.model(), request.version()) ? null : weights);
   }
 
   /** Starts a request for tensors in parts. Returns false if the caller must start it whole. */

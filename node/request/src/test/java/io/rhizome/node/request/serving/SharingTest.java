@@ -160,6 +160,25 @@ class SharingTest {
   }
 
   @Test
+  void keepsItsFinishedPartsWhileAllHoldersAreBrieflyFull() throws Exception {
+    ServingFixture.Client client = send(TEXTS);
+    for (int i = 0; i < 6; i++) {
+      echo(mesh.sent.get(i));
+    }
+    for (int i = 6; i < 10; i++) {
+      mesh.sent.get(i).result().onFailure(new ServingError(ErrorCode.OVERLOADED, "full"), null);
+    }
+    mesh.passTime(Duration.ofMillis(1_250));
+    for (int i = 10; !client.ended(); i++) {
+      echo(mesh.sent.get(i));
+    }
+
+    assertThat(client.response().getRawOutputContents(0))
+        .isEqualTo(request(TEXTS).getRawInputContents(0));
+    assertThat(mesh.sent).allMatch(part -> RequestHead.countRows(part.message()) < 40);
+  }
+
+  @Test
   void allPartsStopIfTheClientLeaves() {
     send(TEXTS).goesAway();
 

@@ -76,7 +76,13 @@ public final class EmbeddingRows implements Rows {
     } catch (IOException e) {
       return Optional.empty();
     }
-    return rows.starts.size() < 2 ? Optional.empty() : Optional.of(rows);
+    return rows.starts.size() < 2 || rows.commonBytes() > MAX_COMMON_BYTES
+        ? Optional.empty()
+        : Optional.of(rows);
+  }
+
+  private int commonBytes() {
+    return starts.get(0) + body.length - ends.get(ends.size() - 1);
   }
 
   private boolean addTexts(JsonParser in) throws IOException {

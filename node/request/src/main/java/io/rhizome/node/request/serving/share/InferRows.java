@@ -73,7 +73,9 @@ public final class InferRows implements Rows {
           return Optional.empty();
         }
       }
-      return rows.offsets.isEmpty() ? Optional.empty() : Optional.of(rows);
+      return rows.offsets.isEmpty() || rows.part(0, 0).length > MAX_COMMON_BYTES
+          ? Optional.empty()
+          : Optional.of(rows);
     } catch (MalformedException e) {
       return Optional.empty();
     }
@@ -115,7 +117,7 @@ public final class InferRows implements Rows {
     return !data.hasRemaining();
   }
 
-  /** Returns a holder's answer to a part, with its word that the model's rows are independent. */
+  /** Returns a holder's answer to a part, which confirms that the model's rows are independent. */
   public static ModelInferResponse confirm(ModelInferResponse answer) {
     return answer.toBuilder()
         .putParameters(INDEPENDENT, InferParameter.newBuilder().setBoolParam(true).build())

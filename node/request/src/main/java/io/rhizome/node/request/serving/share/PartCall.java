@@ -59,7 +59,9 @@ public final class PartCall implements Reply, StreamReply {
   @Override
   public void onHead(int status, Map<String, String> engineHeaders) {
     headers = engineHeaders;
-    if (status != 200) {
+    if (status == 429 || status == 503) {
+      fail(new ServingError(ErrorCode.OVERLOADED, "the engine answered " + status));
+    } else if (status != 200) {
       fail(
           new ServingError(
               status < 500 ? ErrorCode.INVALID : ErrorCode.UNAVAILABLE,

@@ -11,6 +11,9 @@ public interface Rows {
   /** A holder takes no more rows in one request. */
   int MAX_ROWS = 16_384;
 
+  /** Each part repeats the bytes outside the rows, so a request with more of them runs whole. */
+  int MAX_COMMON_BYTES = 64 << 10;
+
   /** Returns the work of each row, at least 1. */
   long[] work();
 

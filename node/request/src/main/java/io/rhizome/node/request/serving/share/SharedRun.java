@@ -6,6 +6,7 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;
@@ -40,7 +41,7 @@ public final class SharedRun implements PartCall.Listener {
 
   /** The run's access to its node. Methods must not block. */
   public interface Port {
-    /** Returns the current view, as a small request meets it. */
+    /** Returns the current view, for a request of one row. */
     ClusterView view();
 
     /**
@@ -69,6 +70,7 @@ public final class SharedRun implements PartCall.Listener {
       new TreeMap<>(Comparator.comparingInt(SharePlan.Part::from));
   private final long startedNanos;
   private long healthyNanos;
+  private int rejections;
   private Cancellable timer = () -> {};
 
   /**
@@ -123,7 +125,10 @@ public final class SharedRun implements PartCall.Listener {
             .anyMatch(node -> !node.isDoubted())) {
       healthyNanos = view.nowNanos();
     }
-    if (running.isEmpty() || view.nowNanos() - healthyNanos > PATIENCE_NANOS) {
+    holders.onWaiting(plan.waitingNanos());
+    // Finished parts are worth a wait for a full holder, of about a second for each.
+    boolean awaitsRoom = rejections < answers.size() && holders.hasResting();
+    if ((running.isEmpty() && !awaitsRoom) || view.nowNanos() - healthyNanos > PATIENCE_NANOS) {
       giveUp("no holder takes a part");
     }
   }
@@ -160,6 +165,10 @@ public final class SharedRun implements PartCall.Listener {
       result.completeExceptionally(e);
       return;
     }
+    if (!holders.hasSameWeights(part.holder())) {
+      addFailure(part, new ServingError(ErrorCode.UNSUITABLE, "its weights have changed"));
+      return;
+    }
     answers.put(part, answer);
     cancel(plan.onAnswer(port.view().nowNanos(), part));
     if (plan.isComplete()) {
@@ -172,7 +181,10 @@ public final class SharedRun implements PartCall.Listener {
   private void addFailure(SharePlan.Part part, ServingError error) {
     plan.onFailure(part);
     switch (error.code()) {
-      case OVERLOADED -> holders.onOverloaded(port.view().nowNanos(), part.holder());
+      case OVERLOADED -> {
+        rejections++;
+        holders.onOverloaded(port.view().nowNanos(), part.holder());
+      }
       case UNAVAILABLE, MAY_HAVE_RUN, UNKNOWN_MODEL, FORBIDDEN, UNSUITABLE ->
           holders.onLost(part.holder());
       default -> {
