@@ -115,7 +115,7 @@ install_clients_and_engines() {
   python3 -m venv "$work/venv"
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0 \
-    pyzmq==27.3.0 gymnasium==1.4.0
+    pyzmq==27.3.0 openapi-python-client==0.29.1 gymnasium==1.4.0
   python3 -m venv "$work/tables"
   "$work/tables/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     -r node/cli/src/main/resources/convert/tables.txt
