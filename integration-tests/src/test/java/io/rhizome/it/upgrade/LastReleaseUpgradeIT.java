@@ -131,7 +131,7 @@ final class LastReleaseUpgradeIT {
       for (int node : List.of(OFFICE, SHIP)) {
         assertThat(versionOf(node)).isEqualTo(last);
         assertThat(mesh.operateInOwnProcess(node, "policy", "ls").out())
-            .contains("Tenant/late", "afterwards");
+            .contains("Tenant/late", "ApiKey/");
         assertThat(mesh.tryToOperate(node, "status", "--json").out())
             .doesNotContain("state-lost", "upgrade-failed", "policy-refused");
       }
