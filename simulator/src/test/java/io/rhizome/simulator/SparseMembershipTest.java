@@ -178,9 +178,7 @@ final class SparseMembershipTest {
     await(40, () -> nodes.get(0).statusOf(nodes.get(55)) == Member.Status.DEAD);
   }
 
-  @Test
-  void aLineOfMeteredLinksStaysWithinItsBudget() {
-    start(5, (one, other) -> other - one == 1);
+  private void meterAllLinks() {
     SiteLinks metered =
         new SiteLinks() {
           @Override
@@ -194,6 +192,27 @@ final class SparseMembershipTest {
           }
         };
     nodes.forEach(node -> node.setLinks(metered));
+  }
+
+  @Test
+  void aBoatMakesNoShipTheHubOfAllOthers() {
+    start(13, (one, other) -> other < 12 || one == 11);
+    meterAllLinks();
+    await(900, () -> relaysTo(12).equals(List.of(11)));
+    simulation.run(Duration.ofMinutes(10));
+    long[] before =
+        nodes.stream().mapToLong(node -> node.sentBytes() + node.receivedBytes()).toArray();
+    assertCalmAndConnected(300);
+    for (int i = 0; i < before.length; i++) {
+      long bytes = nodes.get(i).sentBytes() + nodes.get(i).receivedBytes() - before[i];
+      assertThat(bytes / 300).as("bytes a second of node %d", i).isLessThan(200);
+    }
+  }
+
+  @Test
+  void aLineOfMeteredLinksStaysWithinItsBudget() {
+    start(5, (one, other) -> other - one == 1);
+    meterAllLinks();
     await(600, () -> relaysTo(4).equals(List.of(1, 2, 3)));
     simulation.run(Duration.ofMinutes(3));
     SimNode end = nodes.get(0);

@@ -321,17 +321,28 @@ final class LinkState {
         }
       }
     }
-    List<Peer> chosen = new ArrayList<>();
+    List<Peer> offered = new ArrayList<>();
     for (Peer peer : neighbours) {
-      if (peer.metered
-          && !peer.leaf
-          && peer.site != null
-          && chosen.size() < MAX_BRIDGES
-          && served.add(peer.site)) {
+      if (peer.metered && !peer.leaf && peer.site != null && served.add(peer.site)) {
+        offered.add(peer);
+      }
+    }
+    // Sites that all reach each other form a ring by id. Otherwise, all would call the same three.
+    offered.sort(Comparator.comparing((Peer peer) -> peer.id.compareTo(self) < 0));
+    List<Peer> chosen = new ArrayList<>();
+    for (Peer peer : offered) {
+      if (chosen.size() < MAX_BRIDGES
+          && chosen.stream().noneMatch(called -> leadsTo(called, peer))) {
         chosen.add(peer);
       }
     }
     return chosen;
+  }
+
+  /** True if a member keeps such bridges too, and has a link to the other. */
+  private boolean leadsTo(Peer called, Peer other) {
+    LinkList list = lists.get(called.id);
+    return list != null && list.need() == Need.ALL && graph.delayNanos(called.id, other.id) >= 0;
   }
 
   private void findWays(long now, SwimOutput out) {
