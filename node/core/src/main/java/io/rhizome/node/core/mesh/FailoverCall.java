@@ -92,6 +92,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
   private volatile @Nullable Attempt current;
   private volatile boolean committed;
+  private volatile boolean cancelled;
   private volatile boolean reconnected;
 
   FailoverCall(MethodDescriptor<Q, R> method, CallOptions options, Paths paths) {
@@ -109,7 +110,15 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     } else {
       var unused =
           confirmed.thenAccept(
-              open -> startOn(open ? first : paths.next(this::onBetterPath), listener, headers));
+              open -> {
+                if (cancelled) {
+                  // The history would send the whole request before it cancels it.
+                  paths.onGivenUp();
+                  listener.onClose(Status.CANCELLED, new Metadata());
+                } else {
+                  startOn(open ? first : paths.next(this::onBetterPath), listener, headers);
+                }
+              });
     }
   }
 
@@ -139,6 +148,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   /** Reports at once, so that the retry which may follow avoids the link of this call. */
   @Override
   public void cancel(@Nullable String message, @Nullable Throwable cause) {
+    cancelled = true;
     Attempt attempt = current;
     if (attempt != null) {
       attempt.giveUp();

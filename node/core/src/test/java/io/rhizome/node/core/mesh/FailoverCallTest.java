@@ -24,6 +24,7 @@ import java.net.Socket;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,23 @@ final class FailoverCallTest {
     assertThatThrownBy(answers::next).hasMessage("UNAVAILABLE");
   }
 
+  @Test
+  void aCallThatIsCancelledWhileItsConnectionIsCheckedIsNotSent() {
+    CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+    InTurn paths = new InTurn(answering(HealthCheckResponse.getDefaultInstance(), Status.OK));
+    paths.confirmed = confirmed;
+    var call = new FailoverCall<>(HealthGrpc.getCheckMethod(), CallOptions.DEFAULT, paths);
+    Future<?> answer = ClientCalls.futureUnaryCall(call, HealthCheckRequest.getDefaultInstance());
+
+    call.cancel("another holder has answered", null);
+    confirmed.complete(true);
+
+    assertThat(answer)
+        .failsWithin(Patience.LIMIT)
+        .withThrowableThat()
+        .withMessageContaining("CANCELLED");
+  }
+
   /** Returns a path whose calls get headers, then the message if there is one, and then the end. */
   private static Channel answering(@Nullable HealthCheckResponse message, Status end) {
     return new Channel() {
@@ -159,6 +177,7 @@ final class FailoverCallTest {
   /** Offers the next path after each failure. */
   private final class InTurn implements FailoverCall.Paths {
     private final List<Channel> paths;
+    private @Nullable CompletableFuture<Boolean> confirmed;
 
     InTurn(Channel... paths) {
       this.paths = List.of(paths);
@@ -167,6 +186,11 @@ final class FailoverCallTest {
     @Override
     public @Nullable Channel next(Runnable onBetterPath) {
       return pathFailures.size() < paths.size() ? paths.get(pathFailures.size()) : null;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Boolean> confirm() {
+      return confirmed;
     }
 
     @Override
