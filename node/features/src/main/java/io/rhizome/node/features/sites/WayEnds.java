@@ -74,6 +74,10 @@ final class WayEnds {
         lastWays.remove(id);
         continue;
       }
+      if (member.reachability() instanceof Reachability.Direct) {
+        // Calls go straight to a member that is not probed yet, whatever the lists say.
+        continue;
+      }
       Way way = (near.delayNanos(id) < 0 ? whole : near).wayTo(id);
       End end = way == null ? findGap(view, member) : findObstacle(view, graph, member, way);
       if (way != null && !way.isDirect() && !linked.contains(id)) {

@@ -117,6 +117,15 @@ class WayEndsTest {
   }
 
   @Test
+  void aMemberThatIsNotProbedYetNeedsNoRelay() {
+    outsideZone.add(id(2));
+    Member[] line = line(3);
+    line[2] =
+        new Member(id(3), Member.Status.ALIVE, 1, line[2].state(), -1, Reachability.DIRECT, null);
+    assertThat(review(line)).isEmpty();
+  }
+
+  @Test
   void aFarMemberWithoutAListIsOutOfReach() {
     Member[] line = line(4);
     line[3] = with(member(4, "a"), Member.Status.ALIVE, Reachability.NONE);
