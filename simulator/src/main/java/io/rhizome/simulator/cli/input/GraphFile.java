@@ -45,32 +45,35 @@ final class GraphFile {
 
   private int positions;
 
-  /**
-   * A file has a header if its first line has one of {@code keys}, and otherwise the columns {@code
-   * bare}.
-   */
+  /** A header has one of {@code keys}. A file without a header has the columns {@code bare}. */
   private GraphFile(Path file, List<String> keys, List<String> bare, Consumer<String> warn)
       throws IOException {
     this.file = file;
     SavedText text = InputFiles.open(file, warn);
-    List<String> first =
-        text.head()
-            .lines()
-            .map(TableCells::words)
-            .filter(words -> !words.isEmpty())
-            .findFirst()
-            .orElse(List.of());
-    if (first.stream().anyMatch(word -> keys.contains(ColumnName.of(word).key()))) {
+    List<List<String>> lines =
+        text.head().lines().map(TableCells::words).filter(words -> !words.isEmpty()).toList();
+    if (!lines.isEmpty() && hasHeader(lines, keys)) {
       cells = TableCells.of(SavedTable.withAnyOf(text, keys));
     } else {
       cells = TableCells.ofWords(text, bare);
       facts.add("no header");
-      if (first.size() > bare.size()) {
+      if (lines.stream().anyMatch(words -> words.size() > bare.size())) {
         warn.accept(
             "warning: %s: only the first %d cells of a line are read; to use more, save it as CSV with a header"
                 .formatted(file, bare.size()));
       }
     }
+  }
+
+  /** A first line such as "node1,node2" is a link if later lines name one of these sites. */
+  private static boolean hasHeader(List<List<String>> lines, List<String> keys) {
+    List<String> first = lines.get(0);
+    List<String> ends = first.subList(0, Math.min(2, first.size()));
+    boolean isLink =
+        ends.stream().anyMatch(word -> ColumnName.of(word).key().equals("node1"))
+            && first.stream().noneMatch(LinkFields::isKnown)
+            && lines.stream().skip(1).flatMap(List::stream).anyMatch(ends::contains);
+    return !isLink && first.stream().anyMatch(word -> keys.contains(ColumnName.of(word).key()));
   }
 
   /** Reads links that always exist, from an edge list or GraphML. */

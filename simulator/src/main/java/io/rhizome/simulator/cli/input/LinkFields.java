@@ -30,7 +30,10 @@ final class LinkFields {
     long bitsPerSecond = quality.bitsPerSecond();
     double loss = quality.loss();
     switch (key) {
-      case "loss" -> loss = inRange(field, value, 0, 1);
+      case "loss" -> {
+        double whole = field.contains("%") ? 100 : 1;
+        loss = inRange(field, value, 0, whole) / whole;
+      }
       case "mbit" -> bitsPerSecond = Math.round(1e6 * inRange(field, value, 1e-3, 1e9));
       case "linkspeedraw" -> bitsPerSecond = Math.round(inRange(field, value, 1e3, 1e15));
       default -> {

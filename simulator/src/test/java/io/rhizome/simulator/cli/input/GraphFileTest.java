@@ -48,6 +48,25 @@ class GraphFileTest {
   }
 
   @Test
+  void readsALossInPercent() throws IOException {
+    assertThat(links("source,target,loss (%)\na,b,0.5\n").links().get(0).quality().loss())
+        .isEqualTo(0.005);
+  }
+
+  @Test
+  void keepsAFirstLinkWhoseSitesAreNamedLikeColumns() throws IOException {
+    assertThat(links("node1,node2\nnode2,node3\n").links()).hasSize(2);
+    assertThat(links("node1 node2\nnode2 node3\n").links()).hasSize(2);
+    assertThat(links("node1,node2\na,b\n").names()).containsExactly("a", "b");
+  }
+
+  @Test
+  void warnsOfFurtherCellsInALaterLine() throws IOException {
+    assertThat(links("Boston,Albany\nNew York,Boston\n").links()).hasSize(2);
+    assertThat(warnings).singleElement().asString().contains("only the first 2 cells");
+  }
+
+  @Test
   void readsLabelsPositionsAndDefaultsFromGraphMl() throws IOException {
     Graph graph =
         links(
