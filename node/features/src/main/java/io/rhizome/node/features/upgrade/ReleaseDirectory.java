@@ -284,6 +284,16 @@ public final class ReleaseDirectory {
     }
   }
 
+  /**
+   * Makes a failure of the current release count for this attempt, which resumed an earlier one.
+   */
+  void assignTo(String attempt) throws IOException {
+    Optional<SwitchRecord> earlier = current().filter(record -> !record.attempt().equals(attempt));
+    if (earlier.isPresent()) {
+      DurableFiles.replacePrivate(path.resolve(CURRENT), earlier.get().withAttempt(attempt).text());
+    }
+  }
+
   /** Gives the current release up as the loader does, which needs no space. */
   void abandon() throws IOException {
     Path failed = path.resolve(STARTS + "failed");

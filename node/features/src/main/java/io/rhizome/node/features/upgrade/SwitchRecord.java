@@ -61,6 +61,12 @@ record SwitchRecord(
         List.of());
   }
 
+  SwitchRecord withAttempt(String later) {
+    return new SwitchRecord(
+        release, version, previous, home, installed, later, seconds, probe, witnesses, voters,
+        models, repeated, build, failing);
+  }
+
   String text() {
     return String.join(
         "\n",

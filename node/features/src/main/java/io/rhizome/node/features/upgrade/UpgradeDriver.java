@@ -15,6 +15,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
+import io.rhizome.store.Housekeeping;
 import io.rhizome.store.release.Release;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeStatus;
@@ -407,6 +408,10 @@ final class UpgradeDriver implements AutoCloseable {
     if (current == null) {
       directory.abandon(); // This is reported without an Upgrade too.
     } else {
+      UpgradeDocument document = current.document();
+      if (document.ownRelease().map(ReleaseDirectory::nameOf).filter(this::runs).isPresent()) {
+        Housekeeping.attempt(() -> directory.assignTo(document.attempt()));
+      }
       directory.goBack(fault);
     }
     return true;

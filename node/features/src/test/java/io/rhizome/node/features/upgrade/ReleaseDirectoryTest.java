@@ -423,6 +423,17 @@ final class ReleaseDirectoryTest {
   }
 
   @Test
+  void aFailureAfterAResumeCountsForTheNewAttempt() throws Exception {
+    makeCurrent("0.6.0", "");
+
+    directory.assignTo("resumed");
+    directory.goBack(Cause.EXITS);
+
+    assertThat(directory.failure().orElseThrow().record().attempt()).isEqualTo("resumed");
+    assertThat(start(1)).containsExactly("installed up a b");
+  }
+
+  @Test
   void noReleaseGetsDataThatItCannotRead() throws Exception {
     makeCurrent("0.7.0", "");
     DataStamp stamp = new DataStamp(directory.path().resolveSibling(""));
