@@ -61,6 +61,9 @@ final class FilesOption {
   }
 
   private static String whySkipped(Path path) {
+    if (!Files.exists(path)) {
+      return "it is a broken link; restore its target, or remove the link";
+    }
     if (!Files.isDirectory(path)) {
       return "it is no .yaml or .yml file";
     }
@@ -80,7 +83,11 @@ final class FilesOption {
       return ApplySet.NONE;
     }
     ApplySet set = ApplySet.plan(key, files.documents(), prune, policy);
-    Path unread = files.skippedDirectory().orElse(null);
+    Path unread =
+        files.skipped().stream()
+            .filter(path -> Files.isDirectory(path) || !Files.exists(path))
+            .findFirst()
+            .orElse(null);
     if (unread != null && !set.pruned().isEmpty()) {
       throw new ConfigException(
           "--prune would delete %s, which may be in %s: %s"

@@ -157,6 +157,17 @@ class PolicyCommandsTest {
   }
 
   @Test
+  void prunesNothingThatMayBeBehindABrokenLink() throws Exception {
+    Path target = tenant("shared", "linked");
+    Files.createSymbolicLink(tenant("git", "a").resolveSibling("linked.yaml"), target);
+    prune("apply", "git");
+    Files.delete(target);
+
+    assertThat(prune("apply", "git").err()).contains("would delete Tenant/linked", "broken link");
+    assertThat(proven("get", "Tenant").out()).contains("linked");
+  }
+
+  @Test
   void theClonesOfARepositoryAreOneSet() throws Exception {
     for (var clone :
         Map.of(
