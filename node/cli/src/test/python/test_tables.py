@@ -100,6 +100,12 @@ class TablesTest(unittest.TestCase):
             with self.subTest(count):
                 self.check(KNeighborsClassifier(count), *datasets.load_iris(return_X_y=True))
 
+    def test_the_push_says_that_tied_neighbours_can_change_an_answer(self) -> None:
+        stack = ensemble.StackingClassifier([("linear", linear_model.RidgeClassifier())], KNeighborsClassifier())
+        for model in (KNeighborsClassifier(), stack):
+            _, result = self.convert(model.fit(NUMBERS, STAGES))
+            self.assertIn("can get another answer", " ".join(result["notes"]))
+
     def test_classifiers_vote(self) -> None:
         voters = [("deep", forest()), ("flat", forest().set_params(max_depth=2))]
         self.check(ensemble.VotingClassifier(voters, voting="soft"), NUMBERS, STAGES)

@@ -193,8 +193,12 @@ class Conversion:
         if self.graph.rounding_steps and not job.samples:
             names = ", ".join(sorted(self.graph.rounding_steps))
             job.notes.append(f"nodes compute {names} with 7 digits; check your own rows with --samples")
-        if any(kind_of(part).startswith("KNeighbors") for part in self.parts):
-            job.notes.append("of neighbours at the same distance, nodes may choose others than scikit-learn does")
+        kinds = [kind_of(getattr(part, "estimator_", part)) for part in self.parts]
+        if self.graph.has_neighbours or any(kind.startswith("KNeighbors") for kind in kinds):
+            job.notes.append(
+                "a row that was not checked can get another answer than scikit-learn gives, "
+                "if its neighbours are equally near; check your own rows with --samples"
+            )
 
 
 def describe(column: Column, domain: refusals.Domain) -> dict[str, Any]:

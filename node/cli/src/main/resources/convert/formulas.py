@@ -132,6 +132,7 @@ def of_neighbours(graph: Graph, model: Any, features: Block) -> Scores | None:
     points = dense(model._fit_X).astype(float)
     classifies = hasattr(model, "classes_")
     known = numpy.eye(len(model.classes_))[model._y] if classifies else numpy.reshape(model._y, (len(points), -1))
+    graph.has_neighbours = True
     order = order_for_ties(model, points, known)
     if order is None:
         graph.depends_on_ties = True

@@ -47,6 +47,7 @@ class Graph:
         self.rounding_steps: set[str] = set()
         # True if the original chooses otherwise among neighbours at the same distance.
         self.depends_on_ties = False
+        self.has_neighbours = False
 
     def add_input(self, name: str, element: int, width: int) -> Block:
         self.inputs.append(helper.make_tensor_value_info(name, element, [None, width]))
