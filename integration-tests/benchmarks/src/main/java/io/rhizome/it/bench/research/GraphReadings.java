@@ -5,6 +5,7 @@ import io.rhizome.it.bench.Readings;
 import io.rhizome.simulator.data.RunTimes;
 import io.rhizome.simulator.graph.Graph;
 import io.rhizome.simulator.graph.Link;
+import io.rhizome.simulator.mesh.LinkTotal;
 import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.RequestResult;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,6 +50,10 @@ final class GraphReadings {
             .with("failed", result.requests().size() - answered.size());
     if (world.scenario().timeline().isEmpty()) {
       new GraphReadings(world.graph(seed)).compareWithBestWays(world.scenario(), result, readings);
+      double controlBytes = result.links().stream().mapToLong(LinkTotal::controlBytes).sum();
+      readings.with(
+          "control_kb_per_node_s",
+          controlBytes / 1e3 / world.layout().machines().size() / world.duration().toSeconds());
       return readings.with("p50_ms", result.millis(RequestResult::latencyNanos, 0.5));
     }
     long faultNanos = world.scenario().timeline().get(0).at().toNanos();
@@ -105,6 +111,10 @@ final class GraphReadings {
             links[0] * scenario.latencies().rtt().toNanos()
                 + model.serviceNanos(RunTimes.EXPONENTIAL);
         timeRatios.add((double) request.latencyNanos() / bestNanos);
+      } else {
+        String cause =
+            "%s_at_%d_links".formatted(request.outcome().name().toLowerCase(Locale.ROOT), links[0]);
+        readings.values().merge(cause, 1.0, Double::sum);
       }
     }
     readings

@@ -74,15 +74,10 @@ final class SimulatedPaths implements NodePaths {
         .toList();
   }
 
-  /** True if a waiting call should leave its path for another, by the rule of {@code CallPaths}. */
+  /** True if a waiting call should leave its path for another. */
   boolean isBetter(PeerPath other, PeerPath current, Predicate<NodeId> mayPass) {
     PathRanking ranking = ranking(other.peer(), mayPass).orElseThrow();
-    boolean leavesUnprobed =
-        table.works(ranking.toTry().get(0)) || (ranking.ways().lead() && table.hasFailed(current));
-    return table.works(other)
-        || (leavesUnprobed
-            && !table.hasFailed(other)
-            && !table.isInDoubt(host.nowNanos(), other.firstHop()));
+    return table.isBetter(host.nowNanos(), other, current, ranking.toTry(), ranking.ways().lead());
   }
 
   private Optional<PathRanking> ranking(NodeId peer, Predicate<NodeId> mayPass) {

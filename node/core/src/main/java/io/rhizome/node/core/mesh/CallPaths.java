@@ -229,7 +229,7 @@ final class CallPaths implements FailoverCall.Paths {
     long nowNanos = driver.nanos();
     List<PeerPath> paths = ranked(nowNanos);
     PeerPath best = paths.stream().filter(this::isAllowed).findFirst().orElse(null);
-    if (best == null || !isBetter(nowNanos, best, paths.get(0), current)) {
+    if (best == null || !isBetter(nowNanos, best, paths, current)) {
       return false;
     }
     moves++;
@@ -239,21 +239,14 @@ final class CallPaths implements FailoverCall.Paths {
     return true;
   }
 
-  /**
-   * A new connection on the same path is better only if the path has worked since the stall. Probes
-   * end at the first path that works, so a call that may not use that one takes its own best
-   * unprobed.
-   */
+  /** A new connection on the same path is better only if the path has worked since the stall. */
   private boolean isBetter(
-      long nowNanos, PeerPath allowed, PeerPath first, PeerConnection current) {
+      long nowNanos, PeerPath allowed, List<PeerPath> ranked, PeerConnection current) {
     PathTable table = driver.table();
     if (allowed.equals(current.path())) {
       return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());
     }
-    return table.works(allowed)
-        || ((table.works(first) || (followsWay && table.hasFailed(current.path())))
-            && !table.hasFailed(allowed)
-            && !table.isInDoubt(nowNanos, allowed.firstHop()));
+    return table.isBetter(nowNanos, allowed, current.path(), ranked, followsWay);
   }
 
   @Override

@@ -276,8 +276,29 @@ public final class PathTable {
     return findings(path.peer()).get(path) instanceof Finding.Fails;
   }
 
-  public boolean works(PeerPath path) {
+  boolean works(PeerPath path) {
     return findings(path.peer()).get(path) instanceof Finding.Works;
+  }
+
+  /**
+   * True if a call that waits on a stalled or unfinished connection should move to the best path
+   * that it may use. Probes end at the first path that works, so a call that may not use that one
+   * takes its own best unprobed. So does a call whose way has failed or has left the lists of
+   * links.
+   *
+   * @param followsWay true if the first of the ranked paths comes from those lists
+   */
+  public boolean isBetter(
+      long nowNanos,
+      PeerPath allowed,
+      PeerPath current,
+      List<PeerPath> ranked,
+      boolean followsWay) {
+    boolean lost = followsWay && (hasFailed(current) || !ranked.contains(current));
+    return works(allowed)
+        || ((lost || works(ranked.get(0)))
+            && !hasFailed(allowed)
+            && !isInDoubt(nowNanos, allowed.firstHop()));
   }
 
   /** True if a path works, and has done so after a time. */
