@@ -109,7 +109,15 @@ final class SimulatedPaths implements NodePaths {
     reviewWithin(EVIDENCE_NANOS);
   }
 
-  private void reviewWithin(long delayNanos) {
+  /**
+   * A review ranks the paths to all peers in use, which is slow. Only a stalled connection needs
+   * more than one a second.
+   */
+  private void reviewWithin(long wantedNanos) {
+    boolean mayWait =
+        wantedNanos >= BUSY_SWEEP_NANOS
+            || connections.stream().noneMatch(SimulatedConnection::isStalled);
+    long delayNanos = mayWait ? Math.max(wantedNanos, BUSY_SWEEP_NANOS) : wantedNanos;
     long dueNanos = host.nowNanos() + delayNanos;
     if (dueNanos < reviewNanos) {
       reviewNanos = dueNanos;
