@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.access;
 
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.identity.enrollment.Handover;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -55,7 +56,7 @@ record KnownVersions(List<ModelSignature> unseen, List<ModelSignature> all) {
   }
 
   static boolean isId(String text) {
-    return text.matches("[0-9a-f]{64}");
+    return text.matches("[0-9a-f]{64}") && Handover.mayBeManifest(Digest.parse(text));
   }
 
   /** Returns whether a text names a version, as NAME, NAME:VERSION or by its id. */

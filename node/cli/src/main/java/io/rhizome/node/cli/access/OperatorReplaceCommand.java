@@ -191,7 +191,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
       keep.forEach(text -> addKept(text, view, names, known));
     } else {
       known.all().forEach(version -> keptManifests.add(MeshSignatures.idOf(version)));
-      Handovers.in(view.snapshot()).forEach(earlier -> keptManifests.addAll(earlier.kept()));
+      keptManifests.addAll(Handovers.stillKept(view.snapshot()));
       RevocationEffects.grantsOf(oldId::equals, view).forEach(grant -> keptGrants.add(grant.key()));
       List<Digest> needed = known.unseen().stream().map(MeshSignatures::idOf).toList();
       int room =

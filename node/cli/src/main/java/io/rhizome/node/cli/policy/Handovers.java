@@ -39,6 +39,14 @@ public final class Handovers {
                 Stream.ofNullable(RevokedBody.parse(revoked.key(), revoked.body()).handover()));
   }
 
+  /** Returns what the handovers of a policy keep, without what a later revocation has ended. */
+  public static List<Digest> stillKept(PolicySnapshot policy) {
+    OperatorTrust trust = OperatorTrust.of(policy);
+    return in(policy)
+        .flatMap(each -> each.kept().stream().filter(kept -> trust.counts(each.revoked(), kept)))
+        .toList();
+  }
+
   /** Returns false if the called node or a voter in reach runs release 0.5, which refuses one. */
   public static boolean areTaken(NodeOption node, PolicyView view) {
     List<NodeInfo> voters =

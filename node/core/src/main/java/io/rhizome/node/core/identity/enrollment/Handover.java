@@ -13,6 +13,7 @@ import io.rhizome.store.Digest;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.Collections;
@@ -26,13 +27,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the revoked key, with which its signatures are still verified
  * @param heir the operator who vouches for them
- * @param kept the ids of manifests, the ids of the operators that remain, and the digest of an
- *     epoch
+ * @param kept the ids of manifests, and the digests of the operators that remain and of an epoch
  * @param signature the heir's signature of {@link #signedBytes}
  */
 public record Handover(PublicKey key, NodeId heir, SortedSet<Digest> kept, Bytes signature) {
   /** So many digests fit into the body of one resource. */
   public static final int MAX_KEPT = 640;
+
+  /**
+   * Begins the digest of an admission or a recovery. Nodes report the ids of their manifests
+   * unverified, so a stolen one could otherwise have the admission of a thief's key kept.
+   */
+  private static final byte[] AUTHORITY_MARK = "operator".getBytes(StandardCharsets.US_ASCII);
 
   public Handover {
     if (kept.size() > MAX_KEPT) {
@@ -50,15 +56,27 @@ public record Handover(PublicKey key, NodeId heir, SortedSet<Digest> kept, Bytes
 
   /** Returns the digest that stands for the admission of an operator. */
   public static Digest subjectOf(NodeId operator) {
-    return Digest.of(operator.bytes());
+    return mark(Digest.of(operator.bytes()));
   }
 
   /** Returns the digest that stands for a recovery. */
   public static Digest subjectOf(EpochStatement epoch) {
-    return Digest.sha256(epoch.signedBytes().toArray());
+    return mark(Digest.sha256(epoch.signedBytes().toArray()));
   }
 
-  NodeId revoked() {
+  private static Digest mark(Digest digest) {
+    byte[] marked = Arrays.copyOf(digest.bytes(), Digest.BYTES);
+    System.arraycopy(AUTHORITY_MARK, 0, marked, 0, AUTHORITY_MARK.length);
+    return Digest.of(marked);
+  }
+
+  /** Returns false for a digest that stands for an admission or a recovery. */
+  public static boolean mayBeManifest(Digest subject) {
+    return !mark(subject).equals(subject);
+  }
+
+  /** The id of the revoked key. */
+  public NodeId revoked() {
     return NodeId.ofPublicKey(key.getEncoded());
   }
 
