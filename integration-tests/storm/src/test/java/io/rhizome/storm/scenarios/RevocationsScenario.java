@@ -32,6 +32,8 @@ final class RevocationsScenario implements Scenario {
       throws Exception {
     assertThat(mesh.voters()).containsExactly(DESKTOP);
     mesh.operate(DESKTOP, "operator", "recovery-code");
+    // Operators are listed in the order of their admissions.
+    String oldCode = mesh.json(DESKTOP, "operator", "ls").findValuesAsText("id").get(1);
     String key = createKey(mesh, DESKTOP, "leaked");
     awaitStatus(mesh, List.of(LAPTOP), key, 200);
     mesh.stop(LAPTOP);
@@ -64,7 +66,7 @@ final class RevocationsScenario implements Scenario {
 
     // The old recovery code ended together with another change, which only an operator may repeat.
     mesh.eventually(() -> assertThat(problems(mesh, LAPTOP)).contains("revocation-uncommitted"));
-    assertThat(mesh.operate(LAPTOP, "operator", "ls").out()).doesNotContain("recovery");
+    assertThat(mesh.json(LAPTOP, "operator", "ls").findValuesAsText("id")).doesNotContain(oldCode);
     assertThat(mesh.operate(LAPTOP, "policy", "reconcile", "--yes").out())
         .contains("Operator/")
         .doesNotContain("ApiKey/");
