@@ -25,9 +25,9 @@ final class ScenariosIT {
   /** The scenarios of each world, divided so that none takes much longer. */
   private static final List<String> WORLDS =
       List.of(
-          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap,SiteCare",
+          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap,Boat,SiteCare",
           "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews",
-          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink");
+          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink,Hops");
 
   @TestFactory
   List<DynamicTest> scenariosPass() {
