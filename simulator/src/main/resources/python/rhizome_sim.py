@@ -432,6 +432,8 @@ def _load(file: str, class_name: str, parameters: dict[str, str]) -> Callable[[]
     exec(compile(path.read_bytes(), path, "exec"), vars(module))
     router: Any = getattr(module, class_name, None)
     if router is Router or not hasattr(router, "route"):
+        if class_name == "Router" and hasattr(getattr(module, "NextHopRouter", None), "route"):
+            raise TypeError(f"{file} has a NextHopRouter, but no class Router; pass it with --next-hop")
         arguments = "request, nodes" if class_name == "Router" else "packet, site"
         raise TypeError(f"{file} has no class {class_name} with a method route(self, {arguments}); add one")
     return functools.partial(router, **{name: _parse_parameter(text) for name, text in parameters.items()})

@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** Runs the command line of a tool, with the error messages and exit statuses of the launcher. */
@@ -32,7 +33,10 @@ public final class ToolCommands {
               || e instanceof IOException)) {
             throw e;
           }
-          err.println("rhizome: " + e.getMessage() + omittedCause(e));
+          String message = "rhizome: " + e.getMessage() + omittedCause(e);
+          // The launcher's writer escapes the breaks within a line, and a failed run has a
+          // traceback.
+          (e instanceof IOException ? message.lines() : Stream.of(message)).forEach(err::println);
           return 1;
         });
     int status = commands.execute(args);

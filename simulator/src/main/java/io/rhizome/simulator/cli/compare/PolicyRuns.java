@@ -2,6 +2,7 @@
 package io.rhizome.simulator.cli.compare;
 
 import io.rhizome.simulator.agent.AgentException;
+import io.rhizome.text.InputException;
 import io.rhizome.text.ProgressLine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -144,7 +145,7 @@ public final class PolicyRuns {
     }
     String replay =
         variants.get(number % variants.size()).replay(seeds.get(number / variants.size()));
-    if (cause instanceof AgentException) {
+    if (cause instanceof AgentException || cause instanceof InputException) {
       return new IOException(cause.getMessage() + "\nreplay it with: " + replay, cause);
     }
     String why =

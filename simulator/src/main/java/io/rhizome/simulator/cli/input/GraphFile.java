@@ -78,9 +78,16 @@ final class GraphFile {
 
   /** Reads links that always exist, from an edge list or GraphML. */
   static Loaded<Graph> links(Path file, Consumer<String> warn) throws IOException {
-    return InputFiles.open(file, warn).head().contains("<graphml")
-        ? GraphMlFile.read(file)
-        : new GraphFile(file, ONE, List.of("source", "target"), warn).readLinks(-1, -1);
+    if (InputFiles.open(file, warn).head().contains("<graphml")) {
+      return GraphMlFile.read(file);
+    }
+    GraphFile table = new GraphFile(file, ONE, List.of("source", "target"), warn);
+    if (table.cells.column("start") >= 0) {
+      warn.accept(
+          "warning: %s: its times are ignored, so all links always exist; to use them, give the file as `contacts`"
+              .formatted(file));
+    }
+    return table.readLinks(-1, -1);
   }
 
   /** Reads links that each have a start and an end. */
