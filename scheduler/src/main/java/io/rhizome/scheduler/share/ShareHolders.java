@@ -43,7 +43,7 @@ public final class ShareHolders {
   /** The speed assumed without a report: 16 ms for a passage or an image. */
   private static final Cost ASSUMED = new Cost(0, 125_000, 0, 0);
 
-  /** That guess may be far too high for a GPU, so it decides only from this much work. */
+  /** The assumed time may be far too long for a GPU, so it decides only from this much work. */
   private static final long MIN_UNMEASURED_WORK = 16L * Cost.ROW_WORK;
 
   /** The time for which a holder gets no part after it has rejected one as overloaded. */
@@ -178,7 +178,7 @@ public final class ShareHolders {
     Estimate estimate = node.estimate(whole.bytes());
     long runNanos =
         Objects.requireNonNullElse(view.cost(node.id(), whole.model()), cost).nanos(whole.work());
-    // One slow run must not exclude a holder for ever. If it is that slow, its part is repeated.
+    // A slow run must not exclude a holder for ever. If it is that slow, its part is repeated.
     runNanos = Math.min(runNanos, MAX_ASSUMED_SLOWDOWN * cost.nanos(whole.work()));
     return new SharePlan.Offer(
         node.id(),

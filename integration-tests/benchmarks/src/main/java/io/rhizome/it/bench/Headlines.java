@@ -37,6 +37,12 @@ final class Headlines {
               "while three clients send such passages, relative to that script",
               "×"),
           new Headline(
+              "pool",
+              "spread",
+              "Time to embed 64 passages at two nodes",
+              "with one core each, relative to one such node",
+              "×"),
+          new Headline(
               "faults",
               "gap_kill_ms",
               "Longest pause in answers",

@@ -96,7 +96,7 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
             .equals("[" + expected.factor() * x + "," + expected.factor() + "]");
   }
 
-  /** Whether a request to the {@link SharedModel} got all its rows back, in their order. */
+  /** Returns whether a request to the {@link SharedModel} got all its rows back, in their order. */
   public boolean hasItsRows() {
     return answer
         .json()

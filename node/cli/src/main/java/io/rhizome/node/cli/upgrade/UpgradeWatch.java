@@ -59,7 +59,7 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     return isUndo(end) && count(end, "DONE") == 0 ? 0 : ExitStatus.FAILED;
   }
 
-  /** This reads the documents, because the node that answers may run release 0.5. */
+  /** Reads the documents, because the node that answers may run release 0.5. */
   private static boolean isUndo(UpgradeStatus status) {
     return status.getPhase().equals("STOPPED")
         && UpgradeStep.isUndo(

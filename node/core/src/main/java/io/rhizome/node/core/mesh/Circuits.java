@@ -160,7 +160,7 @@ public final class Circuits {
     return tickets;
   }
 
-  /** How the second end of a circuit gets its ticket. */
+  /** The way in which the second end of a circuit gets its ticket. */
   private enum Handover {
     INVITED,
     COLLECTED,

@@ -43,7 +43,7 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
   private final Set<LogStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean draining;
 
-  /** What a restart needs of the node. {@code restart} must not block. */
+  /** The node's parts that a restart needs. {@code restart} must not block. */
   record Restartable(String id, BooleanSupplier isPaused, Runnable restart) {}
 
   SupportService(OwnProcess process, NodeRuntime runtime, Executor blocking, Restartable node) {

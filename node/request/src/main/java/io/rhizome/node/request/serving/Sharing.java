@@ -37,7 +37,7 @@ final class Sharing {
   /** Placement is asked for the copies that would run the waiting rows within this time. */
   private static final double WANTED_WAIT_NANOS = 5e9;
 
-  /** It is asked for at most this many times the present capacity at once. */
+  /** Placement is asked for at most this many times the present capacity at once. */
   private static final double MAX_DEMAND_PER_PART = 4;
 
   private final Serving serving;
@@ -59,7 +59,7 @@ final class Sharing {
    * Returns the holders that would share a request with independent rows; empty if it runs whole.
    */
   Optional<ShareHolders> findHolders(Request request, RouteLimits limits) {
-    // Nobody waits for the class batch, and an affinity asks for one holder.
+    // A request of the class batch is in no hurry, and an affinity asks for one holder.
     if (!request.isEntering()
         || !request.repeatable()
         || !limits.mayShare()

@@ -48,7 +48,7 @@ public final class RecordLines {
   private final ModelMetadataResponse model;
   private final Map<String, String> parameters;
 
-  /** Whether each field that the model reads is a text, by its loose name. */
+  /** The fields that the model reads, by their loose names; true for a text. */
   private final Map<String, Boolean> isText = new HashMap<>();
 
   private List<String> header = List.of();

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 
-/** One part under way. Collects its whole answer, of either protocol, in accounted memory. */
+/** The call of a part. Collects its whole answer, of either protocol, in accounted memory. */
 public final class PartCall implements Reply, StreamReply {
   /** The memory for each byte of an answer: the part's, and the joined answer's. */
   private static final int COPIES = 2;
