@@ -15,11 +15,13 @@ enum MeshShape {
   ONE,
   PAIR,
   SITES,
+  LINE,
+  RING,
   FLEET;
 
   /** Any ten seeds in a row play every shape. Three sites have the most ways to fail. */
   private static final List<MeshShape> BY_LAST_DIGIT =
-      List.of(FLEET, SITES, SITES, PAIR, SITES, ONE, SITES, PAIR, SITES, PAIR);
+      List.of(FLEET, SITES, RING, PAIR, SITES, ONE, SITES, PAIR, SITES, LINE);
 
   static MeshShape ofSeed(long seed) {
     return BY_LAST_DIGIT.get(Math.floorMod(seed, BY_LAST_DIGIT.size()));
@@ -30,8 +32,18 @@ enum MeshShape {
     return switch (this) {
       case ONE -> List.of("b");
       case PAIR -> List.of("b", "b");
-      case SITES -> List.of("a", "a", "b", "b", "c", "c");
+      case SITES, LINE, RING -> List.of("a", "a", "b", "b", "c", "c");
       case FLEET -> throw new IllegalStateException("a fleet chooses its own sites");
+    };
+  }
+
+  /** Whether the nodes at two positions have a link. */
+  boolean links(int one, int other) {
+    int apart = Math.abs(one - other);
+    return switch (this) {
+      case LINE -> apart <= 1;
+      case RING -> apart <= 1 || apart == sites().size() - 1;
+      default -> true;
     };
   }
 

@@ -106,6 +106,10 @@ public final class Storm implements Scenario {
     if (shape != MeshShape.SITES) {
       chosen.remove("bundles");
     }
+    if (shape == MeshShape.LINE || shape == MeshShape.RING) {
+      // A new machine would reach all nodes.
+      chosen.remove("pairing");
+    }
     if (shape == MeshShape.ONE) {
       NEED_A_PEER.forEach(chosen::remove);
     }
@@ -128,6 +132,7 @@ public final class Storm implements Scenario {
     Map<String, Function<Stage, Activity>> chosen = chooseActivities(world, shape);
     world.journal().note("MESH " + shape + " with " + chosen.keySet());
     Stage stage = new Stage(world, new Mesh(world, shape.sites()));
+    stage.mesh().keepLinks(shape::links);
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
     AddressFaults addresses = new AddressFaults(stage.mesh());

@@ -39,6 +39,12 @@ public final class Problems implements Activity {
           "pause",
           new Symptom(Duration.ofSeconds(20), Set.of("node-paused")));
 
+  /** In a line or a ring, a cut may leave no detour. */
+  private static final Symptom CUT_WAY =
+      new Symptom(
+          Duration.ofSeconds(75),
+          Set.of("link-broken", "link-blocked", "way-ends", "node-absent", "site-absent"));
+
   private static final Symptom OTHER = new Symptom(Duration.ofSeconds(90), Set.of());
 
   /** The kinds of outage that can keep a node's reports from the node that is asked. */
@@ -95,6 +101,9 @@ public final class Problems implements Activity {
   }
 
   private Symptom symptom(Outage outage) {
+    if (stage.mesh().isSparse() && outage.kind().equals("link") && !isolates(outage)) {
+      return CUT_WAY;
+    }
     return outage.kind().equals("process") || isolates(outage)
         ? ABSENCE
         : REPORTED.getOrDefault(outage.kind(), OTHER);
@@ -105,7 +114,7 @@ public final class Problems implements Activity {
     List<MeshNode> subjects = subjects(outage);
     List<MeshNode> outside =
         stage.members().stream()
-            .filter(node -> subjects.stream().allMatch(one -> outage.separates(one, node)))
+            .filter(node -> subjects.stream().allMatch(one -> outage.cutsLink(one, node)))
             .toList();
     // A node that has joined since may be inside, and is no subject.
     List<MeshNode> inside =
@@ -113,7 +122,7 @@ public final class Problems implements Activity {
     return !subjects.isEmpty()
         && !outside.isEmpty()
         && inside.stream()
-            .allMatch(one -> outside.stream().allMatch(other -> outage.separates(one, other)));
+            .allMatch(one -> outside.stream().allMatch(other -> outage.cutsLink(one, other)));
   }
 
   private List<MeshNode> subjects(Outage outage) {
@@ -169,7 +178,7 @@ public final class Problems implements Activity {
   private List<String> wordsAt(MeshNode asked, Outage outage) {
     List<String> beyond =
         stage.members().stream()
-            .filter(node -> outage.separates(asked, node))
+            .filter(node -> outage.cutsLink(asked, node))
             .map(MeshNode::name)
             .toList();
     return beyond.isEmpty() ? outage.subjects() : beyond;

@@ -17,12 +17,18 @@ public final class AddressFaults {
   private static final String FIXED = "node-3";
 
   /**
-   * Makes the founder the only seed, so that no other hides a fault. The mesh must not have
-   * started.
+   * Makes the founder the only seed, so that no other hides a fault. A node without a link to it
+   * gets its first neighbour. The mesh must not have started.
    */
   public AddressFaults(Mesh mesh) {
-    String founder = mesh.nodes().get(0).address();
-    mesh.nodes().forEach(node -> node.set("seeds=" + founder + ":7700"));
+    for (MeshNode node : mesh.nodes()) {
+      MeshNode seed =
+          mesh.nodes().stream()
+              .filter(other -> mesh.hasLink(node, other))
+              .findFirst()
+              .orElseThrow();
+      node.set("seeds=" + seed.address() + ":7700");
+    }
   }
 
   public Map<String, Fault> all() {

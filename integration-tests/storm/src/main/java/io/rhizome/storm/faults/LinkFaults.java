@@ -50,6 +50,12 @@ public final class LinkFaults {
 
   /** Returns the faults for which a mesh has the links. */
   public Map<String, Fault> possibleIn(Mesh mesh) {
+    if (mesh.isSparse()) {
+      // A proxy would reach all nodes.
+      Map<String, Fault> faults = new HashMap<>(all());
+      faults.remove("proxy-only");
+      return faults;
+    }
     if (mesh.sites().size() > 1) {
       return all();
     }
@@ -96,7 +102,11 @@ public final class LinkFaults {
   private Optional<Outage> cutOneWay(Stage stage, Random random) {
     String from = site(stage, random);
     String to = site(stage, random);
-    return from.equals(to)
+    boolean linked =
+        stage.at(from).stream()
+            .anyMatch(
+                one -> stage.at(to).stream().anyMatch(other -> stage.mesh().hasLink(one, other)));
+    return from.equals(to) || (stage.mesh().isSparse() && !linked)
         ? Optional.empty()
         : Optional.of(
             cut(
@@ -112,6 +122,8 @@ public final class LinkFaults {
   private Optional<Outage> breakLink(Stage stage, Random random) {
     List<MeshNode> nodes = new ArrayList<>(stage.members());
     Collections.shuffle(nodes, random);
+    MeshNode first = nodes.get(0);
+    nodes.removeIf(node -> !stage.mesh().hasLink(first, node));
     String text = "the link between " + nodes.get(0) + " and " + nodes.get(1) + " is broken";
     return Optional.of(
         cutBothWays(stage, text, nodes.subList(0, 1), nodes.subList(1, 2))

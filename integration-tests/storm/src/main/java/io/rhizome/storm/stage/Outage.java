@@ -20,6 +20,7 @@ public final class Outage {
   private final Set<MeshNode> down = new LinkedHashSet<>();
   private final Set<MeshNode> hidden = new LinkedHashSet<>();
   private final Set<List<MeshNode>> cut = new LinkedHashSet<>();
+  private final Set<List<MeshNode>> withoutWay = new LinkedHashSet<>();
   private final List<String> subjects = new ArrayList<>();
   private Duration start = Duration.ZERO;
   private boolean curing;
@@ -83,8 +84,17 @@ public final class Outage {
     return hidden.contains(node);
   }
 
-  /** Whether the link fails in either direction. */
+  void leavesNoWay(MeshNode one, MeshNode other) {
+    withoutWay.add(List.of(one, other));
+  }
+
+  /** Whether the link between two nodes fails, or their last way through a sparse mesh. */
   public boolean separates(MeshNode one, MeshNode other) {
+    return cutsLink(one, other) || withoutWay.contains(List.of(one, other));
+  }
+
+  /** Whether the link fails in either direction. */
+  public boolean cutsLink(MeshNode one, MeshNode other) {
     return cut.contains(List.of(one, other)) || cut.contains(List.of(other, one));
   }
 

@@ -79,7 +79,22 @@ public final class Stage {
   public Outage record(Outage outage) {
     outage.begin(world);
     outages.add(outage);
+    if (mesh.isSparse()) {
+      addLostWays();
+    }
     return outage;
+  }
+
+  /** Lets the lasting outages separate all running nodes between which they leave no way. */
+  private void addLostWays() {
+    Reach reach = new Reach(this, world.now());
+    for (MeshNode one : members()) {
+      for (MeshNode other : members()) {
+        if (reach.wasUp(one) && reach.wasUp(other) && !reach.hadWay(one, other, relay -> true)) {
+          outages().forEach(outage -> outage.leavesNoWay(one, other));
+        }
+      }
+    }
   }
 
   /** The outages that lasted at any moment from {@link #GRACE} before a time until now. */
@@ -99,7 +114,7 @@ public final class Stage {
     return outages.stream().filter(outage -> !outage.isOver()).toList();
   }
 
-  /** Whether both nodes, and the direct link between them, were well from a time until now. */
+  /** Whether both nodes were up, and no fault separated them, from a time until now. */
   public boolean wasReachable(MeshNode from, MeshNode to, Duration since) {
     return !removed.contains(from)
         && !removed.contains(to)
@@ -114,6 +129,7 @@ public final class Stage {
    */
   public boolean mayRemove(MeshNode node) {
     return !voteAtRisk
+        && !mesh.isSparse()
         && removed.size() < MAX_REMOVED
         && !removed.contains(node)
         && !permanent().contains(node);

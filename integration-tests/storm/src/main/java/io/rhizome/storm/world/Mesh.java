@@ -12,14 +12,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -41,6 +44,7 @@ public final class Mesh {
   private final SortedMap<String, SimUplink> uplinks = new TreeMap<>();
   private final Map<String, Integer> hostsAt = new HashMap<>();
   private final Map<String, String> keys = new HashMap<>();
+  private final Set<List<MeshNode>> unlinked = new HashSet<>();
   private final Http http = new Http();
 
   /**
@@ -122,6 +126,27 @@ public final class Mesh {
         new MeshNode(world, site, host, new VirtualDisk(home.resolve(host.name())), http);
     nodes.add(node);
     return node;
+  }
+
+  /** Cuts for good the links that a graph lacks. Its vertices are the positions of the nodes. */
+  public void keepLinks(BiPredicate<Integer, Integer> graph) {
+    for (MeshNode from : nodes) {
+      for (MeshNode to : nodes) {
+        if (!graph.test(nodes.indexOf(from), nodes.indexOf(to))) {
+          unlinked.add(List.of(from, to));
+          world.network().links().cutOneWay(from.name(), to.name());
+        }
+      }
+    }
+  }
+
+  public boolean hasLink(MeshNode one, MeshNode other) {
+    return !unlinked.contains(List.of(one, other));
+  }
+
+  /** Whether some nodes have no link even without a fault. */
+  public boolean isSparse() {
+    return !unlinked.isEmpty();
   }
 
   /** Starts all nodes, and waits until they are ready and know a key of each role. */

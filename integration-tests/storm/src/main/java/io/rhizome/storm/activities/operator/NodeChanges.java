@@ -47,7 +47,7 @@ final class NodeChanges {
   }
 
   void run() throws Exception {
-    if (!stage.isSmall()) {
+    if (!stage.isSmall() && !mesh.isSparse()) {
       changeNodes();
     }
     // Faults may add work until the storm ends, and that work may add more.
