@@ -67,6 +67,27 @@ public final class WanSite {
         "ip route add default dev uplink");
   }
 
+  /**
+   * Lays a cable to another site. Neither may be behind a NAT. No third site has a route over it.
+   */
+  public WanCable connectTo(WanSite other, WanLink properties)
+      throws IOException, InterruptedException {
+    WanCable cable = new WanCable(properties);
+    UplinkRelay relay =
+        new UplinkRelay(openDeviceTo(other), other.openDeviceTo(this), cable.there, cable.back);
+    bed.onClose(relay::close);
+    return cable;
+  }
+
+  private int openDeviceTo(WanSite other) throws IOException, InterruptedException {
+    String port = "to-" + other.name;
+    int device = gateway.open(() -> LinuxCalls.openTun(port));
+    gateway.configure(
+        "ip link set " + port + " " + DEVICE_QUEUE + " up",
+        "ip route add " + other.network + ".0/24 dev " + port);
+    return device;
+  }
+
   void masquerade() throws IOException, InterruptedException {
     gateway.configure(
         """

@@ -7,6 +7,7 @@ import io.rhizome.it.bench.MeshBenchmark;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Scale;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Measures requests that pass several links, on real nodes and in the simulator. */
 public final class HopsBench extends MeshBenchmark<MeshRow.Mesh> {
@@ -15,7 +16,16 @@ public final class HopsBench extends MeshBenchmark<MeshRow.Mesh> {
 
   /** Creates the benchmark for a full or quick run. */
   public HopsBench(Scale scale) {
-    super(scale, List.of(SimulatedRow.LINE, SimulatedRow.RING, SimulatedRow.MOVING));
+    super(
+        scale,
+        List.of(
+            RealRow.LINE,
+            RealRow.COPIES,
+            RealRow.RING,
+            RealRow.DETOUR,
+            SimulatedRow.LINE,
+            SimulatedRow.RING,
+            SimulatedRow.MOVING));
   }
 
   @Override
@@ -25,18 +35,42 @@ public final class HopsBench extends MeshBenchmark<MeshRow.Mesh> {
 
   @Override
   protected List<String> introduction() {
-    return List.of("Each node reaches only its neighbours. Rows:");
+    return List.of("Each node reaches only its neighbours, with a round trip of 20 ms. Rows:");
   }
 
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
+        findings.none("failed", "line.failed", "ring.failed", "detour.failed"),
+        findings.atMost("line_ratio", 1.15, "line.ratio"),
+        findings.atMost("ring_gap_s", 2, "ring.gap_s"),
+        findings.atMost("detour_s", 30, "detour.detour_s"),
+        findings.atMost("copies", 1.1, "copies.copies"),
         findings.atLeast("delivered", 0.99, "moving.delivered"),
-        findings.atMost("stretch", 1.2, "moving.stretch"));
+        findings.atMost("stretch", 1.2, "moving.stretch"),
+        simulatorError(findings));
+  }
+
+  /** Returns the largest relative error of the simulated medians. */
+  private static Figure simulatorError(Findings findings) {
+    if (Stream.of("line", "ring", "sim-line", "sim-ring")
+        .anyMatch(findings.skipped()::containsKey)) {
+      return Figure.skipped("sim_err");
+    }
+    return Figure.required(
+        "sim_err",
+        Stream.of("line.p50_ms", "ring.before_p50_ms", "ring.after_p50_ms")
+            .mapToDouble(real -> Math.abs(findings.value("sim-" + real) / findings.value(real) - 1))
+            .max()
+            .orElseThrow(),
+        0.15);
   }
 
   @Override
   public List<Figure> furtherFigures(Findings findings) {
-    return List.of(findings.reported("moving_time_ratio", "moving.time_ratio"));
+    return List.of(
+        findings.atLeast("ring_slowdown", 1.3, "ring.slowdown"),
+        findings.reported("sim_gap_s", "sim-ring.gap_s"),
+        findings.reported("moving_time_ratio", "moving.time_ratio"));
   }
 }
