@@ -53,6 +53,14 @@ final class HopsScenario implements Scenario {
         .as("over four links of 40 ms")
         .isBetween(160L, 200L);
     mesh.awaitOutput(1, "20 requests", "status", "--mesh");
+    mesh.awaitOutput(1, "via node-2, node-3, node-4", "node", "ls", "--links");
+    mesh.world().pass(Duration.ofSeconds(30));
+    assertThat(mesh.admin(1, "problems").toString()).doesNotContain("link-", "way-ends");
+    assertThat(mesh.admin(1, "mesh").toString()).doesNotContain("mesh-links");
+    String metrics = mesh.mesh().url(mesh.node(1), "/metrics");
+    assertThat(
+            mesh.mesh().http().get(metrics, mesh.mesh().key("viewer"), ScriptedMesh.LIMIT).text())
+        .contains("rhizome_path_peers{links=\"4\"} 1");
   }
 
   /** The only way from node-5 to node-1 has its last relay in another zone. */
@@ -63,8 +71,14 @@ final class HopsScenario implements Scenario {
     mesh.apply(1, ZONES);
     mesh.eventually(
         () -> assertThat(digits.send(5, 0).text()).contains("node-2", "residencyZones"));
+    mesh.eventually(
+        () ->
+            assertThat(mesh.tryToOperate(5, "status").out())
+                .contains(
+                    "4 usable of 5", "the way ends at node node-3, because node node-2 may not"));
     setLink(mesh, 1, 5, true);
     mesh.eventually(() -> digits.classify(3, 0));
+    mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
     assertThat(longestMillis(mesh, digits, 3, 3)).as("the longer way").isBetween(120L, 150L);
     mesh.apply(1, "{kind: Route, name: eu, spec: {models: digits, residencyZones: [eu, us]}}");
     awaitTwoLinks(mesh, digits);
