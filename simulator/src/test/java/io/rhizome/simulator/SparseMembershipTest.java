@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.swim.port.GossipConfig;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -207,6 +209,69 @@ final class SparseMembershipTest {
       long bytes = nodes.get(i).sentBytes() + nodes.get(i).receivedBytes() - before[i];
       assertThat(bytes / 300).as("bytes a second of node %d", i).isLessThan(200);
     }
+  }
+
+  @Test
+  void aMeteredLinkInTheMiddleMakesTheWholeWayMetered() {
+    start(2, (one, other) -> true);
+    for (int i = 2; i < 6; i++) {
+      simulation.run(Duration.ofSeconds(20));
+      for (int other = 0; other < i - 1; other++) {
+        lose(other, i, 1);
+      }
+      nodes.add(
+          simulation.start(
+              "n" + i, Simulation.stateOf("n" + i), List.of(nodes.get(i - 1).endpoint())));
+      if (i == 3) {
+        meter(2, 3);
+        meter(3, 2);
+      }
+    }
+    await(120, () -> relaysTo(5).equals(List.of(1, 2, 3, 4)));
+    simulation.run(Duration.ofMinutes(2));
+    assertCalmAndConnected(180);
+    MembershipView view = nodes.get(0).view();
+    assertThat(nodes)
+        .map(node -> choice.isBehindMeteredLink(view, view.member(node.id()).orElseThrow()))
+        .containsExactly(false, false, false, true, true, true);
+  }
+
+  @Test
+  void aBoatCostsTheOtherShipsNothing() {
+    SitesMesh fleet = new SitesMesh(simulation.seed());
+    fleet.metered = (from, to) -> true;
+    fleet.leaves = site -> site.startsWith("ship");
+    fleet.addSite("office", 3);
+    IntStream.range(0, 12).forEach(i -> fleet.addSite("ship" + i, 1));
+    fleet.simulation.run(Duration.ofMinutes(1));
+    fleet
+        .simulation
+        .network()
+        .partition(List.of("boat"), fleet.outside("ship0").stream().map(SimNode::host).toList());
+    SimNode boat = fleet.start("ship0", "boat");
+    fleet.simulation.run(Duration.ofMinutes(8));
+    SimNode office = fleet.inside("office").get(0);
+    assertThat(LinkGraph.of(office.view()).links(office.id(), boat.id())).isEqualTo(2);
+    for (int i = 1; i < 12; i++) {
+      assertThat(fleet.bytesPerSecond("ship" + i, Duration.ofMinutes(2))).isLessThan(80);
+    }
+  }
+
+  private void meter(int from, int to) {
+    nodes
+        .get(from)
+        .setLinks(
+            new SiteLinks() {
+              @Override
+              public String siteOf(NodeId node) {
+                return node.shortName();
+              }
+
+              @Override
+              public boolean isMetered(NodeId peer) {
+                return peer.equals(nodes.get(to).id());
+              }
+            });
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.swim.members.MemberTable;
@@ -86,6 +87,9 @@ final class LinkState {
 
   /** True while a new member has no way, which a lost record may explain. */
   private boolean lacksWays;
+
+  /** True if no free way leads to some near member. A metered link between two others may. */
+  private boolean lacksFreeWays;
 
   private long heardNanos = Long.MIN_VALUE / 2;
 
@@ -231,7 +235,8 @@ final class LinkState {
       ownLinks.withdraw();
       return;
     }
-    List<Peer> candidates = candidates(nearby == Need.ALL);
+    boolean allMetered = nearby == Need.ALL || (nearby == Need.NEAR && lacksFreeWays);
+    List<Peer> candidates = candidates(allMetered);
     List<Peer> neighbours = candidates.stream().filter(ownLinks::isLinked).toList();
     ownLinks.update(now, need, level.isSparse(), neighbours);
     if (!level.isSparse()) {
@@ -253,7 +258,7 @@ final class LinkState {
                         && (listed == null || listed.find(LinkList.keyOf(peer.id)) != null))
             .limit(LinkList.MAX_LINKS)
             .toList();
-    bridged = nearby == Need.ALL ? chooseBridges(neighbours) : List.of();
+    bridged = allMetered ? chooseBridges(neighbours) : List.of();
     findWays(now, out);
     search.search(now, this::isTwoLinksAway, out);
     candidates.stream()
@@ -302,7 +307,8 @@ final class LinkState {
             peer ->
                 !peer.metered
                     || (allMetered && !peer.leaf)
-                    || (level == Need.ALL && peer.records.links() != null))
+                    || ((peer.leaf ? level == Need.ALL : level.isSparse())
+                        && peer.records.links() != null))
         .toList();
   }
 
@@ -349,6 +355,16 @@ final class LinkState {
     lacksWays = false;
     LinkGraph.Tree forCalls = graph.treeFrom(self, Way.MAX_LINKS);
     LinkGraph.Tree whole = graph.treeFrom(self, Integer.MAX_VALUE);
+    lacksFreeWays =
+        table.usable().meteredCount() > 0
+            && now - sparseSinceNanos > NEXT_WAY_NANOS
+            && table.all().ordered().stream()
+                .anyMatch(
+                    peer ->
+                        !peer.metered
+                            && peer.status != Member.Status.LEFT
+                            && !peer.link.isNeighbour()
+                            && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)));
     reached
         .entrySet()
         .removeIf(

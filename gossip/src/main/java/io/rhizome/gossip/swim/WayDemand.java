@@ -99,6 +99,8 @@ final class WayDemand {
         strangers += misses.heard() && !peer.metered && !peer.link.hasEverAnswered() ? 1 : 0;
       }
     }
+    // A leaf asks for itself. If the core did, every other leaf would pay.
+    hidden.removeIf(peer -> peer.leaf);
     long metered = hidden.stream().filter(peer -> peer.metered).count();
     if (metered * MEMBERS_PER_MISSING_LINK >= table.usableCount()) {
       return Need.ALL;

@@ -238,6 +238,12 @@ public final class LinkGraph {
       return index < 0 ? null : best[index];
     }
 
+    /** True if the way to a member has a metered link, as all its ways then do. */
+    public boolean isMetered(NodeId to) {
+      Step last = stepTo(to);
+      return last != null && last.costNanos() >= METERED_NANOS;
+    }
+
     /** Returns the way to a member; null if there is none. */
     public @Nullable Way wayTo(NodeId to) {
       Step last = stepTo(to);

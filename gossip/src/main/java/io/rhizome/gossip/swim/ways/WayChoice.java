@@ -80,6 +80,12 @@ public final class WayChoice {
     return snapshot(view).graph();
   }
 
+  /** True if a member is reached only through relays, and each way has a metered link. */
+  public boolean isBehindMeteredLink(MembershipView view, Member peer) {
+    return peer.reachability() instanceof Reachability.Via
+        && snapshot(view).tree().isMetered(peer.id());
+  }
+
   private Snapshot snapshot(MembershipView view) {
     Snapshot known = latest;
     if (known != null && known.version() >= view.version()) {

@@ -87,6 +87,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     this.loops = loops;
     this.membership = membership;
     table = new PathTable(links::to);
+    links.setWays(table.ways());
     gossipAddresses = new GossipAddresses(membership, loops.runtime()::nanos);
     pool = new ConnectionPool(loops, tls, membership, maxMessageBytes, links, this);
   }

@@ -20,7 +20,7 @@ public final class GossipSiteLinks implements SiteLinks {
 
   @Override
   public boolean isMetered(NodeId peer) {
-    return links.to(peer).isMetered();
+    return links.directlyTo(peer).isMetered();
   }
 
   @Override

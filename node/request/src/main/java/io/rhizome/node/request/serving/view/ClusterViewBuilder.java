@@ -5,10 +5,12 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Peers;
@@ -270,7 +272,27 @@ public final class ClusterViewBuilder {
               suspect,
               paths.reachability(nowNanos, index.members, member),
               member.rttNanos(),
-              place(member)));
+              paths.ways().isBehindMeteredLink(index.members, member)
+                  ? placeAlongWay(member)
+                  : place(member)));
+    }
+
+    /** Sums the prices of a way's links. Only the state of this site's own link is known here. */
+    private Place placeAlongWay(Member member) {
+      Member own = index.members.members().getOrDefault(self(), member);
+      Member from = own;
+      Place place = place(member);
+      double pricePerGb = 0;
+      for (NodeId id : new Way(paths.way(nowNanos, index.members, member), member.id()).nodes()) {
+        Member next = index.members.members().getOrDefault(id, from);
+        Place step = routing.place(next, from);
+        pricePerGb += step.pricePerGb();
+        if (step.link() != LinkState.OPEN && place(from).site().equals(place(own).site())) {
+          place = place.withLink(step.link());
+        }
+        from = next;
+      }
+      return place.withPrice(pricePerGb);
     }
 
     @Override
