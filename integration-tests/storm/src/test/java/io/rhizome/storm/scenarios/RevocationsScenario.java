@@ -68,7 +68,7 @@ final class RevocationsScenario implements Scenario {
     mesh.eventually(() -> assertThat(problems(mesh, LAPTOP)).contains("revocation-uncommitted"));
     assertThat(mesh.json(LAPTOP, "operator", "ls").findValuesAsText("id")).doesNotContain(oldCode);
     assertThat(mesh.operate(LAPTOP, "policy", "reconcile", "--yes").out())
-        .contains("Operator/")
+        .contains("Operator/" + oldCode, "will stop working", "rhizome operator recovery-code")
         .doesNotContain("ApiKey/");
     mesh.eventually(() -> assertThat(problems(mesh, LAPTOP)).doesNotContain("uncommitted"));
 

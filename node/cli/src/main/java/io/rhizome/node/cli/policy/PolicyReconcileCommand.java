@@ -4,10 +4,13 @@ package io.rhizome.node.cli.policy;
 import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
+import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetPolicyRequest;
@@ -49,7 +52,10 @@ final class PolicyReconcileCommand implements Callable<Integer> {
               policy.read(GetPolicyRequest.newBuilder().setAsCommitted(true).build());
           PolicyView obeyed = policy.open()) {
         if (committed.snapshot().version() == obeyed.snapshot().version()) {
-          reconcile(committed, differences(committed.snapshot(), obeyed.snapshot()));
+          SortedMap<String, List<Change>> missing =
+              differences(committed.snapshot(), obeyed.snapshot());
+          review(committed, obeyed.snapshot(), missing.values());
+          reconcile(committed, missing);
           return 0;
         }
       }
@@ -77,7 +83,6 @@ final class PolicyReconcileCommand implements Callable<Integer> {
   }
 
   private void reconcile(PolicyView view, SortedMap<String, List<Change>> missing) {
-    review(view, missing.values());
     long version = view.snapshot().version();
     boolean removesMember = false;
     for (List<Change> changes : missing.values()) {
@@ -103,7 +108,7 @@ final class PolicyReconcileCommand implements Callable<Integer> {
         spec.commandLine().getOut());
   }
 
-  private void review(PolicyView view, Collection<List<Change>> missing) {
+  private void review(PolicyView view, PolicySnapshot obeyed, Collection<List<Change>> missing) {
     if (missing.isEmpty()) {
       return;
     }
@@ -115,9 +120,28 @@ final class PolicyReconcileCommand implements Callable<Integer> {
       String name = names.name(key);
       out.println("  " + key + (name.equals(key.name()) ? "" : " (" + name + ")"));
     }
+    obeyed.list(EnrollmentKind.OPERATOR.text()).values().stream()
+        .filter(operator -> view.find(operator.key()).isEmpty())
+        .map(PolicyReconcileCommand::describeLoss)
+        .forEach(out::println);
     out.flush();
     if (!yes && !Terminal.confirms("sign them?")) {
       throw new ConfigException("nothing was changed; confirm at a terminal, or pass --yes");
     }
+  }
+
+  /**
+   * A node forgets an operator that it has learned from a revocation once policy has that
+   * revocation. The command does not admit the operator, because a stolen node could name any key.
+   */
+  private static String describeLoss(Resource operator) {
+    String name = EntryBody.parse(operator.key(), operator.body()).name();
+    return "%s (%s) will stop working, because policy lacks its admission; afterwards, %s"
+        .formatted(
+            operator.key(),
+            name,
+            name.equals(RecoveryCode.OPERATOR)
+                ? "make a new code with `rhizome operator recovery-code`"
+                : "admit it with `rhizome operator add NAME --public-key FILE` if you know it");
   }
 }
