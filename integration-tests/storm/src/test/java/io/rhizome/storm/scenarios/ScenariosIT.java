@@ -26,7 +26,7 @@ final class ScenariosIT {
   private static final List<String> WORLDS =
       List.of(
           "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap,Boat,SiteCare",
-          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews",
+          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews,KeyChange",
           "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink,Hops");
 
   @TestFactory
