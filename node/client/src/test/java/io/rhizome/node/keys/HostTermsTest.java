@@ -82,14 +82,14 @@ class HostTermsTest {
     }
   }
 
-  /** Threat model: an admitted node cannot "get a term of another node". */
+  /** Threat model: an enrolled node cannot "get a host certificate of another node". */
   @Test
   void aRenewerReleasesNoTermToAnotherNode() {
     assertThatThrownBy(() -> terms.release(RENEWER, SECOND.nodeId(), LATER))
         .hasMessageContaining("another node");
   }
 
-  /** Threat model: an admitted node cannot "get a term that has not begun". */
+  /** Threat model: an enrolled node cannot "get a host certificate that is not valid yet". */
   @Test
   void aNodeThatBackdatesItsFirstTermGetsNoLaterOne() throws Exception {
     ASN1Sequence parts =

@@ -183,7 +183,7 @@ class PortCertificatesTest {
     return HostNames.includes((X509Certificate) shown.forName(serverName).getCertificate(), host);
   }
 
-  /** Threat model: an admitted node cannot "get a term that has not begun". */
+  /** Threat model: an enrolled node cannot "get a host certificate that is not valid yet". */
   @Test
   void aRenewerReleasesTheTermOfItsOwnTimeWhateverTheOwnerClaims() throws Exception {
     Identity node = Identity.generate();

@@ -315,7 +315,7 @@ class DishonestVoterTest {
   }
 
   /**
-   * Threat model: a seed cannot "give a joining node members that nobody admitted, unless it made
+   * Threat model: a seed cannot "give a joining node members that nobody enrolled, unless it made
    * the token or the pairing code".
    */
   @Test
