@@ -189,7 +189,7 @@ final class EnrollmentIT {
     Command up = mesh.rhizome("up", other.resolve("node-1").toString());
 
     assertThat(up.exit()).isEqualTo(1);
-    assertThat(up.err()).contains("is not admitted to this mesh");
+    assertThat(up.err()).contains("is not enrolled in this mesh");
   }
 
   /** Threat model: anyone who reaches the mesh port cannot "call anything else". */

@@ -62,7 +62,7 @@ export function MeshMap({ nodes, siteReports, selected }) {
       </span>
       <span>
         <i class="line way" />
-        way through relays
+        path through relays
       </span>
       <span>
         <i class="dashes lost" />

@@ -146,7 +146,7 @@ final class ClusterWiring {
               .current()
               .revocation(id)
               .orElse(
-                  "node " + id + " is not admitted to this mesh according to its stored policy");
+                  "node " + id + " is not enrolled in this mesh according to its stored policy");
       throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
     }
     address =

@@ -226,7 +226,7 @@ public final class Rollout {
     String cause =
         view.findSlowedHolder(view.self().site(), plan)
             .map(holder -> SlowedTrial.describe(holder, plan))
-            .orElse("the new version ran on the CPU, and is measured anew within a minute");
+            .orElse("the new version ran on the CPU, and is measured again within a minute");
     return new Finding(Result.UNDECIDED, whole.reason() + "; " + cause);
   }
 

@@ -51,7 +51,7 @@ final class SlowedTrial {
         + plan.to()
         + " fell back to the CPU on "
         + holder.name()
-        + "; mend the cause that `rhizome status` names, or decide with `rhizome rollout complete`"
+        + "; fix the cause that `rhizome status` names, or decide with `rhizome rollout complete`"
         + " or `revert`";
   }
 }

@@ -133,7 +133,7 @@ final class SettingsPage {
               "mesh.discover",
               "[multicast DNS](joining.md#addresses-and-discovery): `auto` in private networks, `mdns` in any, or `none`"),
           Map.entry("mesh.port", "the port for peers, TCP and UDP"),
-          Map.entry("node.name", "the display name; if unset, the admitted name"),
+          Map.entry("node.name", "the display name; if unset, the enrolled name"),
           Map.entry(
               "plugins",
               "jars with [your own routers and placement"

@@ -74,7 +74,7 @@ public final class NameScope {
                   .orElseThrow(
                       () ->
                           new ConfigException(
-                              "'%s' is no host, domain or address range; write them as in example.org,203.0.113.7,203.0.113.0/24"
+                              "'%s' is not a host, domain or address range; write them as in example.org,203.0.113.7,203.0.113.0/24"
                                   .formatted(text))));
     }
     if (scope.named().size() > MAX_NAMED) {

@@ -57,7 +57,7 @@ public record NodeRights(Vote vote, List<String> tenants, List<String> models) {
     for (String name : names) {
       if (!name.equals(ANY) && !name.equals(special) && !NAME.matcher(name).matches()) {
         throw new IllegalArgumentException(
-            "%s: '%s' is no name in the mesh; use 1 to 64 letters, digits, '.', '-' and '_', and '*' only at the end"
+            "%s: '%s' is not a name in the mesh; use 1 to 64 letters, digits, '.', '-' and '_', and '*' only at the end"
                 .formatted(field, name));
       }
     }

@@ -102,7 +102,7 @@ final class WithheldPolicy {
   private static PolicyException unavailable(String why) {
     return new PolicyException(
         PolicyException.Code.NO_QUORUM,
-        "this node is at a leaf, so it holds policy without join tokens, other nodes' certificates and other leaves' admissions, and "
+        "this node is at a leaf, so it holds policy without join tokens, other nodes' certificates and other leaves' enrollments, and "
             + why
             + "; try again, or use a node of the head office");
   }

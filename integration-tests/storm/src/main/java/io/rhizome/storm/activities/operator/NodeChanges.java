@@ -241,7 +241,7 @@ final class NodeChanges {
    * it.
    */
   private boolean isRemoved(MeshNode node, Commands.Run failed) {
-    return failed.program().err().contains("no node '" + node + "' is admitted")
+    return failed.program().err().contains("no node '" + node + "' is enrolled")
         && mesh.admin(failed.via(), "policy/status")
             .filter(status -> status.path("age_millis").asLong(Long.MAX_VALUE) < 5_000)
             .isPresent();

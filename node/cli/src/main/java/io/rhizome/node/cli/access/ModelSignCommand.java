@@ -63,7 +63,7 @@ public final class ModelSignCommand implements Callable<Integer> {
       names = "--signed-by",
       paramLabel = "OPERATOR",
       description =
-          "Only the models of this operator, who may be revoked (default: those of all other admitted operators).")
+          "Only the models of this operator, who may be revoked (default: those of all other enrolled operators).")
   @Nullable String signedBy;
 
   @Option(names = "--dry-run", description = "List the models, and sign none.")

@@ -119,7 +119,7 @@ final class OperatorAddCommand implements Callable<Integer> {
 
   private static PublicKey read(Path file) throws IOException {
     String refusal =
-        "--public-key: %s is no EC P-256 public key in PEM form; `openssl pkey -in KEY -pubout` writes one"
+        "--public-key: %s is not an EC P-256 public key in PEM form; `openssl pkey -in KEY -pubout` writes one"
             .formatted(file);
     try {
       byte[] der =

@@ -75,7 +75,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
   @Option(
       names = "--leaked",
       description =
-          "Somebody else may have used the key. Ends its models, releases and tokens, and the operators that it may have admitted.")
+          "Somebody else may have used the key. Invalidates its models, releases and tokens, and revokes the operators that it may have enrolled.")
   boolean leaked;
 
   @Option(

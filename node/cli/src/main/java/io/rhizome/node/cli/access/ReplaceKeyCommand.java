@@ -160,7 +160,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
     Resource resource = known.policy().resources().get(EnrollmentKind.NODE.key(old.nodeId()));
     if (resource == null) {
       throw new ConfigException(
-          "node %s is not admitted according to its local copy of policy"
+          "node %s is not enrolled according to its local copy of policy"
               .formatted(old.nodeId().shortName()));
     }
     Roster.Entry entry = EntryBody.parse(resource.key(), resource.body());

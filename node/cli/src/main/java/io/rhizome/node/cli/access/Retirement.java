@@ -187,7 +187,7 @@ final class Retirement {
 
   private Optional<String> remedyOfLoss() {
     return Optional.of(
-        (hasDrained() ? "mend the faults above" : "start it")
+        (hasDrained() ? "fix the faults above" : "start it")
             + " and try again, or accept the loss of these models, jobs or queued results with --force");
   }
 

@@ -55,7 +55,7 @@ final class RevocationEffects {
       return Optional.empty();
     }
     return Optional.of(
-        "warning: this node votes, and the other voters are no majority, so policy would be frozen until "
+        "warning: this node votes, and the other voters are not a majority, so policy would be frozen until "
             + (others.size() > voters.size() / 2
                 ? "the absent ones return, or until `rhizome policy recover`"
                 : "`rhizome policy recover`; if the node runs and is not stolen, `rhizome node retire` moves its vote first"));

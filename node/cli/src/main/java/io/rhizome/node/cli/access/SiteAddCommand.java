@@ -86,7 +86,7 @@ final class SiteAddCommand implements Callable<Integer> {
       names = "--replace",
       paramLabel = "NODE",
       description =
-          "Retire this dead node of the site, and admit a machine with its labels and rights.")
+          "Retire this dead node of the site, and enroll a machine with its labels and rights.")
   @Nullable String replace;
 
   @Option(
@@ -186,7 +186,7 @@ final class SiteAddCommand implements Callable<Integer> {
       noteAbsent(view, dead, err);
     }
     if (dryRun) {
-      err.println("a token would admit %d node(s); nothing was changed".formatted(missing));
+      err.println("a token would enroll %d node(s); nothing was changed".formatted(missing));
       return 0;
     }
     String created = token.uses > 0 ? token.create() : null;
@@ -270,7 +270,7 @@ final class SiteAddCommand implements Callable<Integer> {
         token.usualRights = each.getValue().rights();
       } else {
         err.println(
-            "token %s still admits %d node(s); %s"
+            "token %s still enrolls %d node(s); %s"
                 .formatted(
                     id,
                     each.getValue().uses(),
@@ -301,7 +301,7 @@ final class SiteAddCommand implements Callable<Integer> {
       NodeRights rights = token.getValue().rights();
       if (!isSpent(token.getValue()) && !limits.applyTo(rights).equals(rights)) {
         throw new ConfigException(
-            "token %s admits nodes of site %s with other rights (%s); first run: rhizome token rm %1$s"
+            "token %s enrolls nodes of site %s with other rights (%s); first run: rhizome token rm %1$s"
                 .formatted(token.getKey().key().name(), site, rights.text()));
       }
     }

@@ -160,7 +160,7 @@ final class TokenCreateCommand implements Callable<Integer> {
     spec.commandLine()
         .getErr()
         .println(
-            "token %s admits %d node(s) until %s%s; on the new machine: rhizome join TOKEN DIR%s"
+            "token %s enrolls %d node(s) until %s%s; on the new machine: rhizome join TOKEN DIR%s"
                 .formatted(
                     id,
                     uses,

@@ -73,7 +73,7 @@ public final class ConversionCheck {
     }
     if (requests == 0) {
       throw new ConfigException(
-          "the conversion cannot be checked, because no trial input fits %s; leave out --input"
+          "the conversion cannot be checked, because no test input fits %s; leave out --input"
               .formatted(manifest.inputs()));
     }
     return new Passed(requests, Optional.ofNullable(signed));
@@ -105,11 +105,11 @@ public final class ConversionCheck {
     Passed check =
         run(conversion, model.manifest(), model.files(), Files.createTempDirectory(work, ""));
     report.accept(
-        "checked: %d trial requests get the answers of %s"
+        "checked: %d test requests get the answers of %s"
             .formatted(check.requests(), conversion.library()));
     if (check.example().isEmpty()) {
       report.accept(
-          "note: no trial request is small enough to be signed, so nodes only test that the model runs");
+          "note: no test request is small enough to be signed, so nodes only test that the model runs");
       return model;
     }
     return model.withExample(check.example().get());
@@ -144,7 +144,7 @@ public final class ConversionCheck {
     Tensor first = example.inputs().get(0);
     return Conversion.sampleOf(file)
         .map(name -> "sample " + name)
-        .orElse("a trial input '%s' of the shape %s".formatted(first.name(), first.shape()));
+        .orElse("a test input '%s' of the shape %s".formatted(first.name(), first.shape()));
   }
 
   static ConfigException failure(String cause) {

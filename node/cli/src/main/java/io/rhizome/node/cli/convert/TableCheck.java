@@ -77,11 +77,11 @@ final class TableCheck {
               answer.tolerance());
         } catch (InferenceException e) {
           throw ConversionCheck.failure(
-              "the converted model does not take the trial rows: " + e.getMessage());
+              "the converted model does not take the test rows: " + e.getMessage());
         }
       }
     }
-    throw ConversionCheck.failure("the original refuses all trial rows; pass some with --samples");
+    throw ConversionCheck.failure("the original refuses all test rows; pass some with --samples");
   }
 
   private void compare(LocalTrial trial, JsonNode recorded, Example right)

@@ -26,7 +26,7 @@ final class GpuChecks {
       return List.of(
           driver,
           CheckResult.warning(
-              CHECK, "no trial ran: " + e.getMessage(), "free space in the temporary directory"));
+              CHECK, "no check ran: " + e.getMessage(), "free space in the temporary directory"));
     }
   }
 

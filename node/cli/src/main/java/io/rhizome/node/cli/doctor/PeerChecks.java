@@ -313,7 +313,7 @@ final class PeerChecks implements AutoCloseable {
         CheckResult.warning(
             CALL_BACK,
             "not checked: " + failure,
-            "it needs the mesh port, and a peer that admits this node"));
+            "it needs the mesh port, and a peer that accepts this node"));
   }
 
   private static CheckResult judge(

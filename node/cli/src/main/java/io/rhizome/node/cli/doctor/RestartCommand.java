@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restart",
     description = {
-      "Drain a node, start it again, and wait until it serves. It reads its settings anew.",
+      "Drain a node, start it again, and wait until it serves. It reads its settings again.",
       "Several nodes restart one at a time, until one fails."
     })
 public final class RestartCommand implements Callable<Integer> {

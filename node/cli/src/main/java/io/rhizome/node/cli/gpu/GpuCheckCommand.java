@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     name = "check",
     description = {
       "Try each model format on each GPU, and compare answers and speed with the CPU's.",
-      "Exits 1 if a trial fails, or if none runs."
+      "Exits 1 if a check fails, or if none runs."
     })
 final class GpuCheckCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -85,7 +85,7 @@ final class GpuSetupCommand implements Callable<Integer> {
       throw new ConfigException(
           "--from is '"
               + from
-              + "', which is no folder; give one that `gpu setup --save` has filled");
+              + "', which is not a folder; give one that `gpu setup --save` has filled");
     }
     List<Gpu> gpus = findGpus();
     boolean cuda =
@@ -102,7 +102,7 @@ final class GpuSetupCommand implements Callable<Integer> {
     if (gpus.isEmpty() && target != null) {
       out()
           .println(
-              "no driver shows a GPU, so no trial ran; run `rhizome gpu check`, and restart the node");
+              "no driver shows a GPU, so no check ran; run `rhizome gpu check`, and restart the node");
       return 0;
     }
     String restart =

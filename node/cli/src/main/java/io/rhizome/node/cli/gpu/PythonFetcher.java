@@ -43,7 +43,7 @@ record PythonFetcher(List<String> pythons) implements ArchiveSource.Fetcher {
       }
       if (status != UNFIT_PYTHON && status != WINDOWS_PLACEHOLDER) {
         throw new IOException(
-            "the download of %s failed with status %d; mend the error above and run the setup again%s"
+            "the download of %s failed with status %d; fix the error above and run the setup again%s"
                 .formatted(download.fileName(), status, OR_A_FOLDER));
       }
     }

@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
     name = "nodes",
     description = "List the members of the mesh as one node sees them.",
     footer = {
-      "Every admitted node is listed until `rhizome node retire` removes it.",
+      "Every enrolled node is listed until `rhizome node retire` removes it.",
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
       "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",

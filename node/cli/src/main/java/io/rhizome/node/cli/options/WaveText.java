@@ -8,7 +8,7 @@ import io.rhizome.text.ConfigException;
 /** The value of {@code --wave}, for rollouts and upgrades. */
 public final class WaveText {
   public static final String HELP =
-      "The sites of a wave; repeat it for each. All other sites form the last wave. A name may have a *, and a share such as 10%% takes so many of the named sites, or of all.";
+      "The sites of a wave; repeat it for each. All other sites form the last wave. A name may have a *, and a share such as 10%% selects that part of the named sites, or of all sites.";
 
   private WaveText() {}
 

@@ -74,7 +74,7 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
     } catch (ExecutionException e) {
       throw new IOException(
           Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED
-              ? "%s is no mesh port, or its node runs an earlier release; give the address that was printed with the code"
+              ? "%s is not a mesh port, or its node runs an earlier release; give the address that was printed with the code"
                   .formatted(node)
               : "%s gives no answer (%s); give the address that was printed with the code, and let that port through the machine's firewall"
                   .formatted(node, Status.fromThrowable(e).getCode()),

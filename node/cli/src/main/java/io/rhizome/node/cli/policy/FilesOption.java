@@ -65,7 +65,7 @@ final class FilesOption {
       return "it is a broken link; restore its target, or remove the link";
     }
     if (!Files.isDirectory(path)) {
-      return "it is no .yaml or .yml file";
+      return "it is not a .yaml or .yml file";
     }
     return Files.isSymbolicLink(path)
         ? "it is a link to a directory; move that here, or remove the link"

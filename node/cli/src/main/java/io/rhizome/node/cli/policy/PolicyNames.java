@@ -195,7 +195,7 @@ public final class PolicyNames {
         .orElseThrow(
             () ->
                 new ConfigException(
-                    "no %s '%s' is admitted%s"
+                    "no %s '%s' is enrolled%s"
                         .formatted(
                             kind.text().toLowerCase(Locale.ROOT),
                             text,

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "reconcile",
     description =
-        "List the revocations that the called node obeys and the voters have not committed, and sign them anew."
+        "List the revocations that the called node obeys and the voters have not committed, and sign them again."
             + " Replaces the mesh key if a member is among them.")
 final class PolicyReconcileCommand implements Callable<Integer> {
   private static final int MAX_READS = 5;
@@ -136,12 +136,12 @@ final class PolicyReconcileCommand implements Callable<Integer> {
    */
   private static String describeLoss(Resource operator) {
     String name = EntryBody.parse(operator.key(), operator.body()).name();
-    return "%s (%s) will stop working, because policy lacks its admission; afterwards, %s"
+    return "%s (%s) will stop working, because policy lacks its enrollment; afterwards, %s"
         .formatted(
             operator.key(),
             name,
             name.equals(RecoveryCode.OPERATOR)
                 ? "make a new code with `rhizome operator recovery-code`"
-                : "admit it with `rhizome operator add NAME --public-key FILE` if you know it");
+                : "enroll it with `rhizome operator add NAME --public-key FILE` if you know it");
   }
 }

@@ -47,7 +47,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--credentials",
-      description = "Also recreate the keys, tokens and admissions that a recovery may have lost.")
+      description = "Also recreate the keys, tokens and enrollments that a recovery may have lost.")
   boolean credentials;
 
   @Option(names = "--dry-run", description = "Show the changes without applying them.")
@@ -115,11 +115,11 @@ final class PolicyRestoreCommand implements Callable<Integer> {
         .forEach(
             key ->
                 warnings.add(
-                    "%s is revoked in the backup, but the new founding admitted it; run: rhizome node revoke %s"
+                    "%s is revoked in the backup, but the new founding enrolled it; run: rhizome node revoke %s"
                         .formatted(key, key.name())));
     if (plan.steps().keySet().stream().anyMatch(RestorePlan::isCredential)) {
       warnings.add(
-          "the backup's keys, tokens and admissions are valid again; delete or revoke those that you removed after the backup");
+          "the backup's keys, tokens and enrollments are valid again; delete or revoke those that you removed after the backup");
     }
     return warnings;
   }

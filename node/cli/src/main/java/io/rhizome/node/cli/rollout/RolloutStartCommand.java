@@ -38,19 +38,21 @@ final class RolloutStartCommand extends RolloutStepCommand {
   @Option(
       names = "--percent",
       paramLabel = "N",
-      description = "The share of the new version at a site on trial (default: 20).")
+      description =
+          "The percentage of a wave's requests that go to the new version during its canary (default: 20).")
   @Nullable Integer percent;
 
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
-      description = "The shortest trial of a wave (default: 5m).")
+      description =
+          "The minimum length of a wave's canary, which compares the two versions (default: 5m).")
   @Nullable String duration;
 
   @Option(
       names = "--min-requests",
       paramLabel = "N",
-      description = "The requests that each version must answer in a trial (default: 100).")
+      description = "The requests that each version must answer in a canary (default: 100).")
   @Nullable Integer minRequests;
 
   @Option(

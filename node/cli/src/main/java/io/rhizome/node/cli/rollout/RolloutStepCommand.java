@@ -57,7 +57,7 @@ abstract class RolloutStepCommand implements Callable<Integer> {
 
   @Command(
       name = "complete",
-      description = "Move all sites to the new version, without further trials.")
+      description = "Move all sites to the new version, without further canaries.")
   static final class Complete extends RolloutStepCommand {
     @Override
     ResourceDocument edit(RolloutEdits edits, PolicyView view) {

@@ -61,7 +61,7 @@ public final class InitCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "SITE[:REGION]",
       description =
-          "Sites, assigned to the nodes round-robin. The region defaults to the site name. A region is no residency zone: a Site document sets that.")
+          "Sites, assigned to the nodes round-robin. The region defaults to the site name. A region is not a residency zone: a Site document sets that.")
   List<String> sites = List.of();
 
   @Option(

@@ -416,7 +416,7 @@ public final class JoinCommand implements Callable<Integer> {
         Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
     if (!enrollments.isNode(identity.nodeId())) {
       throw new IOException(
-          "the mesh accepted the join but does not list this node as admitted; try again");
+          "the mesh accepted the join but does not list this node as enrolled; try again");
     }
     StateDirectory policy = StateDirectory.open(dir).in("policy");
     new EnrollmentFile(policy).save(enrollments);

@@ -62,7 +62,7 @@ final class LocalNode implements AutoCloseable {
     }
     if (!Files.exists(directory.resolve(NodeConfig.FILE))) {
       throw new ConfigException(
-          "%s has no %s, so it is no node's directory".formatted(directory, NodeConfig.FILE));
+          "%s has no %s, so it is not a node's directory".formatted(directory, NodeConfig.FILE));
     }
     return new LocalNode(directory.resolve(NodeConfig.FILE), print);
   }

@@ -68,7 +68,9 @@ final class Packages implements AutoCloseable {
     SortedMap<String, Release.Entry> files;
     if (!Files.isRegularFile(file)) {
       throw new ConfigException(
-          "'" + file + "' is no file; give a package, such as rhizome-VERSION-linux-x86_64.tar.gz");
+          "'"
+              + file
+              + "' is not a file; give a package, such as rhizome-VERSION-linux-x86_64.tar.gz");
     }
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
       files =

@@ -34,7 +34,7 @@ abstract class UpgradeStepCommand implements Callable<Integer> {
 
   /** Edits the Upgrade itself, after {@code upgrade undo}. */
   ObjectNode editUndone(ObjectNode upgrade, PolicyView view) {
-    throw new ConfigException("the upgrade is undone; `rhizome upgrade resume` begins it anew");
+    throw new ConfigException("the upgrade is undone; `rhizome upgrade resume` begins it again");
   }
 
   @Override

@@ -232,7 +232,7 @@ class PolicyCommandsTest {
     admit("box-7", "node.key", EnrollmentKind.NODE);
     String reason = "stolen from the van while it stood in front of the warehouse".repeat(2);
 
-    assertThat(proven("revoke", "node-9").err()).contains("no node 'node-9' is admitted");
+    assertThat(proven("revoke", "node-9").err()).contains("no node 'node-9' is enrolled");
     assertThat(proven("revoke", "node-1", "--reason", reason).status()).isZero();
 
     String audit = proven("audit").out();
@@ -305,7 +305,7 @@ class PolicyCommandsTest {
               Change.ABSENT));
 
       assertThat(proven(command, command + "d").out()).contains("the mesh key is now rotated");
-      assertThat(proven(command, command + "d").err()).contains("is admitted");
+      assertThat(proven(command, command + "d").err()).contains("is enrolled");
     }
   }
 
@@ -324,7 +324,7 @@ class PolicyCommandsTest {
     }
 
     assertThat(proven("revoke", "rekeyed").out()).contains("the mesh key is now rotated");
-    assertThat(proven("revoke", "rekeyed").err()).contains("no node 'rekeyed' is admitted");
+    assertThat(proven("revoke", "rekeyed").err()).contains("no node 'rekeyed' is enrolled");
   }
 
   @Test

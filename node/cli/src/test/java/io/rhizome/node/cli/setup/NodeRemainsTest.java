@@ -58,7 +58,7 @@ final class NodeRemainsTest {
 
     CliRun run = CliRun.of("leave", other.toString(), "--force");
 
-    assertThat(run.err()).contains("no node's directory");
+    assertThat(run.err()).contains("not a node's directory");
     assertThat(other).exists();
   }
 

@@ -642,7 +642,7 @@ public record NodeConfig(
               if (RESERVED.contains(key)) {
                 settings.problem(
                     setting,
-                    "label '%s' comes from the roster, where the node is admitted; remove it here"
+                    "label '%s' comes from the roster, where the node is enrolled; remove it here"
                         .formatted(key));
               } else if (key.length() > MAX_LABEL_CHARACTERS
                   || setting.text().length() > MAX_LABEL_CHARACTERS

@@ -5,9 +5,8 @@ import java.util.Locale;
 
 /** The kinds of problem that this release reports, each with its usual severity and its cause. */
 public enum ProblemKind {
-  NODE_ABSENT(Severity.WARNING, "an admitted node is away"),
-  SITE_ABSENT(
-      Severity.CRITICAL, "all nodes of a site are away; this stands for their `node-absent`"),
+  NODE_ABSENT(Severity.WARNING, "an enrolled node is away"),
+  SITE_ABSENT(Severity.CRITICAL, "all nodes of a site are away; this replaces their `node-absent`"),
   SITE_CUT_OFF(
       Severity.CRITICAL,
       "this node reaches fewer than half of the sites, or half of them and at most half of"
@@ -38,7 +37,7 @@ public enum ProblemKind {
       Severity.WARNING, "the node lacks the rule that a Placement names, or the rule fails"),
   GPU_UNUSED(
       Severity.WARNING,
-      "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only a notice if the GPU is not set up or has no room"),
+      "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only info if the GPU is not set up or has no room"),
   CONVERSION_OUTDATED(
       Severity.WARNING,
       "release 0.5 [converted](conversions.md#tables-of-release-05) a model of tables, whose answers may be wrong"),
@@ -79,7 +78,7 @@ public enum ProblemKind {
       "for 30 s, a node has reached another only through relays although they had a link, or on connections that the other opens"),
   WAY_ENDS(
       Severity.WARNING,
-      "for 30 s, no permitted [way](paths.md#where-a-path-ends) of up to eight links has led to a member"),
+      "for 30 s, no permitted [path](paths.md#where-a-path-ends) of up to eight links has led to a member"),
   LINK_BLOCKED(
       Severity.WARNING,
       "a node has answered gossip for 30 s, while no path has carried a call to it"),
@@ -105,7 +104,7 @@ public enum ProblemKind {
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
   POLICY_FROZEN(
       Severity.WARNING,
-      "a voter is [revoked](revocations.md#without-a-majority) or was [restored](policy-recovery.md#the-voters-were-restored-from-a-backup), and those in reach are no majority"),
+      "a voter is [revoked](revocations.md#without-a-majority) or was [restored](policy-recovery.md#the-voters-were-restored-from-a-backup), and those in reach are not a majority"),
   POLICY_REFUSED(
       Severity.CRITICAL,
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),
@@ -148,13 +147,13 @@ public enum ProblemKind {
       "more than a quarter of a pipeline's inputs are dropped or damaged, one has waited for 30 s, one had too many boxes for a step in the last 10 minutes, a camera's frames keep falling behind their time stamps, or its `decoder` has failed"),
   PIPELINE_DEVICE(
       Severity.WARNING,
-      "a sensor's last three readings were unusable, or it is silent for twice `expectEvery`; only a notice if a wildcard has matched no reading yet"),
+      "a sensor's last three readings were unusable, or it is silent for twice `expectEvery`; only info if a wildcard has matched no reading yet"),
   PIPELINE_ESCALATION(
       Severity.WARNING,
       "a pipeline's latest escalation to its second model, within a minute, failed"),
   PIPELINE_SESSION(
       Severity.WARNING,
-      "a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only a notice for a longer limit"),
+      "a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only info for a longer limit"),
   PIPELINE_SINK(
       Severity.WARNING,
       "a sink does not take its results, or some are set aside; its queue is full or cannot"

@@ -121,7 +121,7 @@ public final class RevocationNotice {
     return List.of(
         refuted
             ? ProblemKind.NODE_REVOKED.ofThisNode(
-                "this node has stopped its work, because another called it revoked; the voters still admit it",
+                "this node has stopped its work, because another called it revoked; the voters still list it as enrolled",
                 "restart it")
             : ProblemKind.NODE_REVOKED.ofThisNode(
                 report.join().text(),

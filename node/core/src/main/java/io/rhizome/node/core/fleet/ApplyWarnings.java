@@ -225,6 +225,6 @@ public final class ApplyWarnings {
         .map(
             before ->
                 document.key()
-                    + ": unless the rollout has completed, this change starts it anew, also after a revert");
+                    + ": unless the rollout has completed, this change starts it again, also after a revert");
   }
 }

@@ -64,7 +64,7 @@ public final class MeshTls {
 
   /** Creates a client context that accepts any admitted node. */
   public SslContext clientOfAny() throws SSLException {
-    return client(PinnedKeys.where(enrolled::isNode, "node %s is not admitted to this mesh"));
+    return client(PinnedKeys.where(enrolled::isNode, "node %s is not enrolled in this mesh"));
   }
 
   /**

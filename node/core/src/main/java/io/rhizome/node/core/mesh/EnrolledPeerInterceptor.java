@@ -63,7 +63,7 @@ public final class EnrolledPeerInterceptor implements ServerInterceptor {
 
   public static Status refusal(NodeId caller) {
     return Status.PERMISSION_DENIED.withDescription(
-        "node %s is not admitted to this mesh; it may join with a token"
+        "node %s is not enrolled in this mesh; it may join with a token"
             .formatted(caller.shortName()));
   }
 }

@@ -91,7 +91,7 @@ public record ObjectSpec(
       if (!named.getKey().matches("[a-z0-9][a-z0-9-]{0,62}")) {
         return fault(
             parent,
-            "'%s' is no name of lower-case letters, digits and '-', 63 at most"
+            "'%s' is not a name of lower-case letters, digits and '-', 63 at most"
                 .formatted(named.getKey()));
       }
       String at = parent + "/" + named.getKey();

@@ -135,7 +135,7 @@ final class PipelineChecks {
       require(
           MqttTopics.isFilter(topic),
           "/spec/source/topic",
-          "'%s' is no topic filter; + and # must each be a whole level, and # the last"
+          "'%s' is not a topic filter; + and # must each be a whole level, and # the last"
               .formatted(topic));
       require(
           !topic.startsWith("$share/"),
@@ -189,7 +189,7 @@ final class PipelineChecks {
     require(
         MqttTopics.isTopic(topic),
         at + "/topic",
-        "'%s' is no topic to publish to; name one without + and #".formatted(topic));
+        "'%s' is not a topic to publish to; name one without + and #".formatted(topic));
     boolean homeAssistant = sink.path("homeAssistant").asBoolean();
     require(
         !homeAssistant || sink.path("retain").asBoolean(true),

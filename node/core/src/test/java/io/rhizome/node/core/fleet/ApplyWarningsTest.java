@@ -94,8 +94,9 @@ final class ApplyWarningsTest {
   @Test
   void warnsOfAnEditThatRepeatsTheTrialsOfARollout() {
     String rollout = "Rollout m from: 1, to: 2";
-    assertThat(warnings(rollout, rollout + ", percent: 5")).anyMatch(one -> one.contains("anew"));
+    assertThat(warnings(rollout, rollout + ", percent: 5"))
+        .anyMatch(one -> one.contains("starts it again"));
     assertThat(warnings(rollout, rollout + ", approvedWave: 2"))
-        .noneMatch(one -> one.contains("anew"));
+        .noneMatch(one -> one.contains("starts it again"));
   }
 }

@@ -156,7 +156,7 @@ class MeshTlsTest {
     server = start(stranger);
 
     assertThatThrownBy(() -> check(new MeshTls(calling, roster).clientOfAny()))
-        .hasStackTraceContaining("is not admitted to this mesh");
+        .hasStackTraceContaining("is not enrolled in this mesh");
   }
 
   @Test

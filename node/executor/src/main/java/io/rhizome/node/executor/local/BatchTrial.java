@@ -62,10 +62,10 @@ final class BatchTrial {
       return Batching.off(String.valueOf(e.getMessage()));
     } catch (InferenceException | RuntimeException | OutOfMemoryError e) {
       // The model has passed its warm-up, so it can still serve each request alone.
-      return Batching.off("the trial of joined rows failed: " + e.getMessage());
+      return Batching.off("the self-test of joined rows failed: " + e.getMessage());
     }
     return new Batching(
-        rows, true, rows == 1 ? NO_GAIN : "trial rows got the same answers joined as alone");
+        rows, true, rows == 1 ? NO_GAIN : "test rows got the same answers joined as alone");
   }
 
   /** Returns the largest worthwhile batch size, or 1 if batching does not help. */

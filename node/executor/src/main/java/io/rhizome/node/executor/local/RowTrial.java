@@ -135,7 +135,7 @@ final class RowTrial {
     Optional<String> constant = constantOutput();
     if (constant.isPresent()) {
       throw new NotShownException(
-          "output '%s' was the same for all trial inputs, which shows nothing"
+          "output '%s' was the same for all test inputs, which shows nothing"
               .formatted(constant.get()));
     }
   }
@@ -292,6 +292,6 @@ final class RowTrial {
   }
 
   private static NotShownException refused() {
-    return new NotShownException("the model refuses random trial inputs, which shows nothing");
+    return new NotShownException("the model refuses random test inputs, which shows nothing");
   }
 }

@@ -231,7 +231,7 @@ final class WarmUp {
         Code.UNLOADABLE,
         "model '"
             + manifest.name()
-            + "' fails its trial with "
+            + "' fails its self-test with "
             + (sizes.ones() ? "ones" : "zeros")
             + " at batch size "
             + sizes.batch()

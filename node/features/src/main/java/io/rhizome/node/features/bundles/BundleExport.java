@@ -211,7 +211,7 @@ final class BundleExport {
             .toList();
     if (nodes.isEmpty() || request.getSite().isEmpty()) {
       throw new BundleException(
-          "site: no node was admitted at '%.128s'; `rhizome site ls` lists the sites, such as: %s"
+          "site: no node was enrolled at '%.128s'; `rhizome site ls` lists the sites, such as: %s"
               .formatted(
                   request.getSite(),
                   members.nodes().stream()

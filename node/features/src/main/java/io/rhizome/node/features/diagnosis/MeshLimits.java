@@ -40,7 +40,7 @@ final class MeshLimits {
           ProblemKind.LIMIT_NEAR,
           "bytes of signed proposals behind policy",
           PolicyLimits.MAX_ORIGINS_BYTES,
-          "sign policy afresh with `rhizome policy protect`");
+          "sign policy again with `rhizome policy protect`");
 
   private long checkedVersion = -1;
   private List<Problem> problems = List.of();

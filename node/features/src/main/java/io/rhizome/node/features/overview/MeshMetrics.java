@@ -89,7 +89,7 @@ final class MeshMetrics {
     void addPresence(String site, ReportOwners owners, Report report) {
       Tags tags = Tags.of("region", owners.regionOf(site), "site", site);
       long present = owners.nodesAt(site).stream().filter(ReportingNode::present).count();
-      String help = "The admitted nodes, as the scraped node sees them";
+      String help = "The enrolled nodes, as the scraped node sees them";
       add("site_nodes", help, tags.and("state", "present"), present);
       add("site_nodes", help, tags.and("state", "absent"), owners.nodesAt(site).size() - present);
       add(

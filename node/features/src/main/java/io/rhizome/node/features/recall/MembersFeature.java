@@ -59,7 +59,7 @@ public final class MembersFeature implements Feature {
   public void addMetrics(PrometheusMeterRegistry registry) {
     for (Presence status : Presence.values()) {
       Gauge.builder("rhizome.members", () -> node.members().count(status))
-          .description("Admitted nodes as this node sees them, itself included, by status")
+          .description("Enrolled nodes as this node sees them, itself included, by status")
           .tags("status", status.name().toLowerCase(Locale.ROOT))
           .register(registry);
     }

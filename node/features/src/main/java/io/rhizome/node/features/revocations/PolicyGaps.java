@@ -114,7 +114,7 @@ final class PolicyGaps {
                       byRevokedSigner ? "; a signer has been revoked since" : ""),
               byMissingOperator
                   ? "policy lacks the key that has replaced an operator; if `rhizome operator ls` shows only keys that you know, run `rhizome policy recover --force --from NODE` with that key and a voter"
-                  : "run `rhizome policy reconcile` with that node as --node; it lists them and asks before it signs. If a thief made them, revoke that node and let it join anew"));
+                  : "run `rhizome policy reconcile` with that node as --node; it lists them and asks before it signs. If a thief made them, revoke that node and let it join again"));
     }
     if (leads && !keyHolder.isEmpty() && nowNanos - exposedSinceNanos >= PATIENCE_NANOS) {
       problems.add(

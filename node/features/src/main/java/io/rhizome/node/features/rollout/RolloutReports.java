@@ -101,7 +101,7 @@ final class RolloutReports {
                 model,
                 "",
                 title(rollout) + " was reverted: " + rollout.getReason(),
-                "run `rhizome rollout start %s` for a mended version".formatted(model)
+                "run `rhizome rollout start %s` for a fixed version".formatted(model)
                     + (accepted
                         ? ""
                         : ", or accept the verdict with `rhizome rollout revert %s`"

@@ -24,7 +24,8 @@ record PathMetrics(
     implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
-    var peers = gauge("rhizome_path_peers", "Peers that are up, by the links on the way to them");
+    var peers =
+        gauge("rhizome_path_peers", "Peers that are up, by the number of links on their path");
     var failures = counter("rhizome_path_failures", "Times that a path in use began to fail");
     int[] counts = countPeersByLinks();
     for (int links = 0; links < counts.length; links++) {

@@ -71,7 +71,7 @@ final class GpuWatch {
     String remedy =
         switch (placement.shortfall()) {
           case FAILED ->
-              "run `rhizome gpu check` on that machine, mend what it reports, and restart the node";
+              "run `rhizome gpu check` on that machine, fix what it reports, and restart the node";
           case NOT_SET_UP ->
               "restart the node after the setup, or set executor.device to cpu if that is intended";
           case NO_ROOM, NONE ->

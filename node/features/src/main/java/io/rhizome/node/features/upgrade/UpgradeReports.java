@@ -23,7 +23,7 @@ final class UpgradeReports {
   private static final int MAX_EXPLAINED = 20;
 
   private static final String RETRY =
-      "run `rhizome upgrade PACKAGE` with a mended release, or `rhizome upgrade resume` to try this one again";
+      "run `rhizome upgrade PACKAGE` with a fixed release, or `rhizome upgrade resume` to try this one again";
 
   private static final String GIVE_UP =
       "to give up, run `rhizome upgrade undo`, or `rhizome policy rm Upgrade/mesh` if upgraded nodes should keep the release";
@@ -123,7 +123,7 @@ final class UpgradeReports {
     return ProblemKind.UPGRADE_FAILED.ofThisNode(
         "the node has gone back from release %s, which failed after it had confirmed"
             .formatted(release.version()),
-        "run `rhizome upgrade PACKAGE`, with a mended release or to try this one again");
+        "run `rhizome upgrade PACKAGE`, with a fixed release or to try this one again");
   }
 
   /**

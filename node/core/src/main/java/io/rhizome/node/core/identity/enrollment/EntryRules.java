@@ -86,7 +86,7 @@ final class EntryRules {
               .anyMatch(change -> change.body() != null && change.key().kind().equals(kind.text()));
       if (deletes && !adds && remaining(policy, proposal, kind.text()).isEmpty()) {
         throw MeshRules.denied(
-            "the last %s cannot be taken away; admit another first"
+            "the last %s cannot be taken away; enroll another first"
                 .formatted(kind == EnrollmentKind.NODE ? "node" : "operator"));
       }
     }

@@ -102,7 +102,7 @@ public final class JoinRules {
         || nodes.size() != 1
         || nodes.get(0).body() == null
         || nodes.get(0).expected() != Change.ABSENT) {
-      throw MeshRules.denied("a token admits one node at a time, and does nothing else");
+      throw MeshRules.denied("a token enrolls one node at a time, and does nothing else");
     }
     return nodes.get(0);
   }

@@ -55,7 +55,7 @@ public final class SuccessionRules {
       if (isDone(policy, proposal, node)) {
         return;
       }
-      throw MeshRules.denied("node %s is not admitted".formatted(node.shortName()));
+      throw MeshRules.denied("node %s is not enrolled".formatted(node.shortName()));
     }
     Roster.Entry old = EntryBody.parse(key, resource.body());
     if (!MeshRules.signedBy(old.key(), proposal)) {

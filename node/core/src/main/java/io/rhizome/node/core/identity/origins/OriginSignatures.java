@@ -122,7 +122,7 @@ public final class OriginSignatures {
     return Optional.ofNullable(origin.grant())
         .flatMap(grant -> grant.change(signer))
         .map(Change::body)
-        .orElseThrow(() -> denied("nobody admitted its signer, " + signer));
+        .orElseThrow(() -> denied("nobody enrolled its signer, " + signer));
   }
 
   private void requireOperator(Origin origin) throws PolicyException {

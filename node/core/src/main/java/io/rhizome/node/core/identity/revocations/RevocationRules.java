@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 record RevocationRules(RevocationSet set, Enrollments members) {
   private static final Logger log = LoggerFactory.getLogger(RevocationRules.class);
   private static final String LAST_OPERATOR =
-      "the last operator cannot be taken away; admit another first";
+      "the last operator cannot be taken away; enroll another first";
 
   /**
    * Checks that a revocation is signed by a key that this node trusts now. Ignores its age.
@@ -54,7 +54,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
       requireTrustedOperator(origin);
     } else if (proof.by() != Proof.By.NODE || !members.isNode(NodeId.parse(proof.subject()))) {
       // A stolen node can sign any number of successors, but the voters admit only one.
-      throw denied("its signer is not admitted");
+      throw denied("its signer is not enrolled");
     }
   }
 
@@ -65,7 +65,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
       }
     }
     if (!members.trust().accepts(origin)) {
-      throw denied("a revoked operator admitted its signer");
+      throw denied("a revoked operator enrolled its signer");
     }
   }
 
@@ -106,7 +106,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
       throw denied(LAST_OPERATOR);
     }
     if (takesAll(proposal, EnrollmentKind.NODE, EnrollmentKind.REVOKED, members.nodes())) {
-      throw denied("the last node cannot be taken away; admit another first");
+      throw denied("the last node cannot be taken away; enroll another first");
     }
     // An operator may have to revoke the last voter. It can then recover from any node.
     List<Roster.Entry> voters =

@@ -110,7 +110,7 @@ public record RevokingStore(
         ? CompletableFuture.failedFuture(
             new PolicyException(
                 Code.FAILED,
-                "policy still admits a revoked node, which could get a new mesh key"
+                "policy still lists a revoked node, which could get a new mesh key"
                     + adviseRecovery()
                         .orElse(
                             "; once a majority of the voters is in reach, run: rhizome policy reconcile")))

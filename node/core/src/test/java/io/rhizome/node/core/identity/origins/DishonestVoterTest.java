@@ -104,8 +104,8 @@ class DishonestVoterTest {
     Proposal real = mesh.byOperator(Change.put(ROUTE, "{}", Change.ANY));
 
     assertVoid(signedByNode, "a node may leave or replace its own key");
-    assertVoid(mesh.sign(thief, Proof.By.OPERATOR, admission), "nobody admitted its signer");
-    assertVoid(mesh.sign(mesh.first, Proof.By.OPERATOR, admission), "nobody admitted its signer");
+    assertVoid(mesh.sign(thief, Proof.By.OPERATOR, admission), "nobody enrolled its signer");
+    assertVoid(mesh.sign(mesh.first, Proof.By.OPERATOR, admission), "nobody enrolled its signer");
     assertVoid(
         new Proposal(real.id(), real.mesh(), real.basis(), admission, real.proof()), "no operator");
     assertRefused(

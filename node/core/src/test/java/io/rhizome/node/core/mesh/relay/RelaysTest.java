@@ -447,9 +447,9 @@ class RelaysTest {
     revoked.add(caller.id);
     running.answer(1);
 
-    assertThatThrownBy(answer::get).hasMessageContaining("is not admitted");
+    assertThatThrownBy(answer::get).hasMessageContaining("is not enrolled");
     assertThatThrownBy(caller.call(Lane.REQUESTS, ONCE)::get)
-        .hasMessageContaining("is not admitted");
+        .hasMessageContaining("is not enrolled");
     assertThat(arrived).isEmpty();
   }
 

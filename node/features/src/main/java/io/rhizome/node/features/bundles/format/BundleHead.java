@@ -72,7 +72,7 @@ public record BundleHead(SignedBundleHeader signed, BundleHeader header) {
     int known = Math.min(MAGIC.length, start.remaining());
     if (known == 0 || !all.slice(0, known).equals(ByteBuffer.wrap(MAGIC, 0, known))) {
       throw new BundleException(
-          "this is no bundle; `rhizome bundle write` makes one, which must be copied unchanged");
+          "this is not a bundle; `rhizome bundle write` makes one, which must be copied unchanged");
     }
     requireBytes(all, FIXED_BYTES);
     int format = all.getInt(MAGIC.length);

@@ -90,7 +90,7 @@ final class BundleReaderTest {
     byte[] file = file(header());
     assertThatThrownBy(() -> read(Arrays.copyOf(file, file.length + 1), 64))
         .hasMessageContaining("longer than");
-    assertThatThrownBy(() -> read(new byte[0], 64)).hasMessageContaining("no bundle");
+    assertThatThrownBy(() -> read(new byte[0], 64)).hasMessageContaining("not a bundle");
     String text = new String(file, StandardCharsets.ISO_8859_1);
     for (String copy : List.of(text.replace("\r\n", "\n"), text.replace("\n", "\r\n"))) {
       assertThatThrownBy(() -> read(copy.getBytes(StandardCharsets.ISO_8859_1), 64))
