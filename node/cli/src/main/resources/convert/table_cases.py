@@ -56,16 +56,16 @@ class Cases:
             return rows
 
         # Nodes of earlier releases must pass the signed case too, so it has no odd values.
-        self.record(draw(SIGNED_ROWS, 0), "trial rows")
+        self.record(draw(SIGNED_ROWS, 0), "test rows")
         for count in CASE_ROWS:
-            self.record(draw(count, ODD_SHARE), "trial rows")
+            self.record(draw(count, ODD_SHARE), "test rows")
         large = []
         for index in random.permutation(len(columns))[:MAX_ODD_COLUMNS]:
             column, before, after = columns[index], answered[:index], answered[index + 1 :]
             large += [[*before, one, *after] for one in column.large_values() if is_within(one, column, domains[index])]
             for value in [one for one in odd[index] if not is_within(one, column, domains[index])][:2]:
-                self.record([[*before, value, *after]], "trial rows")
-        self.record(large, "trial rows with large numbers")
+                self.record([[*before, value, *after]], "test rows")
+        self.record(large, "test rows with large numbers")
 
     def record_samples(self, rows: list[Row]) -> None:
         self.refused = 0

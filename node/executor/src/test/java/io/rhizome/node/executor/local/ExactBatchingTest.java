@@ -133,7 +133,7 @@ class ExactBatchingTest {
       textBlock =
           """
           above:BOOL[-1,4]                  | depends on the other rows
-          dense:FP32[-1,4] alarm:BOOL[-1,4] | output 'alarm' was the same for all trial inputs
+          dense:FP32[-1,4] alarm:BOOL[-1,4] | output 'alarm' was the same for all test inputs
           total:FP32[-1,4]                  | has shape [1, 4] for 2 rows
           total:FP32[1,4]                   | is not -1
           """)
