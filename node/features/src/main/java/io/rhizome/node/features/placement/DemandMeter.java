@@ -102,7 +102,7 @@ final class DemandMeter {
         .forEach(
             (model, counters) -> {
               VersionKey key = new VersionKey(model.model(), model.version());
-              Totals now = new Totals(counters.succeeded(), counters.inferNanos());
+              Totals now = new Totals(counters.succeeded(), counters.costNanos());
               Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
               seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
               answered.put(key, (double) (now.runs() - before.runs()));
@@ -119,7 +119,7 @@ final class DemandMeter {
     return busySeconds.perSecond().getOrDefault(key, 0.0);
   }
 
-  /** The mean run time of recent requests; 0 if there were none. */
+  /** The mean cost of recent requests, in seconds of one core; 0 if there were none. */
   double serviceSeconds(VersionKey key) {
     return busyCores(key) / runs.perSecond().getOrDefault(key, Double.POSITIVE_INFINITY);
   }

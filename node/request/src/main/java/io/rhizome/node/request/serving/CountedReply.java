@@ -63,6 +63,7 @@ final class CountedReply implements EngineListener {
     long nanos = clock.getAsLong() - startNanos;
     if (error == null) {
       counters.addSuccess(0, 0, nanos, 0);
+      counters.addCost(nanos);
     } else {
       counters.addFailure(error, nanos);
     }

@@ -150,7 +150,9 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
     timing.queued();
     run.ticket.setCost(node.admission().runTimes().workerNanos(manifest.name(), run.work));
-    node.admission().offer(run.ticket, node.executor().parts(run.inference));
+    // The last parts of a shared request are single rows. Queries must not queue behind them.
+    int fewestParts = run.isPart() ? 2 : 1;
+    node.admission().offer(run.ticket, Math.max(fewestParts, node.executor().parts(run.inference)));
     return run;
   }
 
@@ -243,8 +245,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     ModelInferResponse answer =
         InferenceCodec.encode(
             model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path);
-    if (decoded.id().equals(InferRows.PART_ID)
-        && node.executor().hasIndependentRows(inference.model())) {
+    if (isPart() && node.executor().hasIndependentRows(inference.model())) {
       answer = InferRows.confirm(answer);
     }
     if (ofBatchClass) {
@@ -257,15 +258,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onCompleted() {
-    int sharing = ticket.call().size();
-    node.admission()
-        .runTimes()
-        .add(
-            node.clock().getAsLong(),
-            model.name(),
-            work,
-            Math.max(0, timing.ranNanos()) / sharing,
-            Math.max(0, timing.workerNanos()) / sharing);
+    timing.recordCost(node.admission().runTimes(), model.name(), work, ticket.call().size());
     node.admission().ended(ticket, timing.workerNanos());
     InputStream answer = response;
     if (answer == null) {
@@ -280,6 +273,10 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   public void onFailed(InferenceException failure) {
     node.admission().ended(ticket, timing.workerNanos());
     fail(ServingError.of(failure));
+  }
+
+  private boolean isPart() {
+    return decoded.id().equals(InferRows.PART_ID);
   }
 
   private void fail(ServingError error) {

@@ -5,6 +5,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
+import io.rhizome.scheduler.ModelRunTimes;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,17 @@ final class RunTimer {
       return -1;
     }
     return Math.max(0, (ranNanos == 0 ? clock.getAsLong() : ranNanos) - startedNanos - pausedNanos);
+  }
+
+  /**
+   * Records what the run has cost, for routing, admission and placement alike.
+   *
+   * @param requests the requests that shared the model call
+   */
+  void recordCost(ModelRunTimes times, String model, long work, int requests) {
+    long cost = Math.max(0, workerNanos()) / requests;
+    times.add(clock.getAsLong(), model, work, Math.max(0, ranNanos()) / requests, cost);
+    counters.addCost(cost);
   }
 
   /** The answer is encoded. Returns the parts of the run's time. */

@@ -43,6 +43,7 @@ public final class ModelCounters {
   private final LongAdder queueNanos = new LongAdder();
   private final LongAdder inferNanos = new LongAdder();
   private final LongAdder outputNanos = new LongAdder();
+  private final LongAdder costNanos = new LongAdder();
 
   ModelCounters(LongSupplier wallMillis) {
     this.wallMillis = wallMillis;
@@ -61,6 +62,16 @@ public final class ModelCounters {
     inferNanos.add(infer);
     outputNanos.add(output);
     lastMillis.lazySet(wallMillis.getAsLong());
+  }
+
+  /** Adds the workers' time of a request, from which the model's cost is learned too. */
+  public void addCost(long nanos) {
+    costNanos.add(nanos);
+  }
+
+  /** The time of all workers for answered requests. A batch counts once. */
+  public long costNanos() {
+    return costNanos.sum();
   }
 
   public void addFailure(ErrorCode code, long nanos) {
