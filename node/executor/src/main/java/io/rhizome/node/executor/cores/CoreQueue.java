@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>A stream of short requests would starve a long one. The oldest request of a priority therefore
- * goes first once it has had no core for a while. That never happens twice in a row.
+ * goes first once it has had no core for a while. That never happens twice in a row, nor to a new
+ * request that has just waited for a part.
  *
  * <p>Has no thread and no clock. Not thread-safe.
  */
@@ -51,6 +52,7 @@ final class CoreQueue {
   private int busy;
   private int blocked;
   private boolean lastWasOverdue;
+  private boolean lastWasPart;
 
   CoreQueue(int cores) {
     this.cores = cores;
@@ -71,6 +73,7 @@ final class CoreQueue {
     if (next == null) {
       return null;
     }
+    lastWasPart = next.kind == Kind.PARTS;
     count(next, 1);
     next.running++;
     return takePart(next);
@@ -130,7 +133,8 @@ final class CoreQueue {
     if (best == null) {
       return null;
     }
-    Work overdue = lastWasOverdue ? null : findOverdue(nowNanos, best.requester.priority());
+    boolean hasWaited = lastWasOverdue || (lastWasPart && best.kind == Kind.REQUEST);
+    Work overdue = hasWaited ? null : findOverdue(nowNanos, best.requester.priority());
     lastWasOverdue = overdue != null;
     return overdue == null ? best : overdue;
   }

@@ -131,7 +131,8 @@ class CoreQueueTest {
   void aQueryWaitsForAtMostOnePartOfTheDocuments(int cores) {
     Machine machine = new Machine(cores);
     for (int i = 0; i < 3; i++) {
-      machine.send(STANDARD, 100 * cores);
+      // The oldest is the longest, so it is often overdue.
+      machine.send(STANDARD, (300 - 100 * i) * cores);
     }
 
     for (int i = 0; i < 20; i++) {
