@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * therefore has two parts at a time, one that runs and one that hides the round trip. It gets the
  * next when one returns, so a fast machine takes more.
  *
- * <p>A part takes a quarter of the time that is left, and at most half a second. Parts thus shrink
+ * <p>A part takes a third of the time that is left, and at most half a second. Parts thus shrink
  * towards the end, and all holders finish together (C. Polychronopoulos, D. Kuck, "Guided
  * Self-Scheduling", 1987). A holder gets nothing if the others would finish everything sooner. Once
  * no rows wait, an idle holder repeats a part that is far behind.
@@ -28,11 +28,11 @@ import java.util.stream.Stream;
  */
 public final class SharePlan {
   private static final int PARTS_PER_HOLDER = 2;
-  private static final int PARTS_PER_REST = 4;
+  private static final int PARTS_PER_REST = 3;
   private static final int REMEMBERED_PARTS = 4;
 
-  /** Sending a part costs about a millisecond, which should stay small beside it. */
-  private static final double MIN_PART_NANOS = 20e6;
+  /** Sending a part costs a few milliseconds, which should stay small beside it. */
+  private static final double MIN_PART_NANOS = 30e6;
 
   private static final double MAX_PART_NANOS = 500e6;
 
