@@ -8,13 +8,15 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.ProcessCounters;
-import io.rhizome.it.bench.Samples;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Real nodes that all hold a model whose execution time is set by each request. Not thread-safe.
@@ -28,6 +30,8 @@ final class LiveMesh implements AutoCloseable {
   private static final int HOLDER = 1;
   private static final int OTHER = 2;
   private static final int PROBES = 300;
+  private static final int PROBE_RUN_MILLIS = 20;
+  private static final int BUSY_RUNS = 100;
   private static final String HEAP = "96m";
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
@@ -49,7 +53,8 @@ final class LiveMesh implements AutoCloseable {
         "--set",
         "executor.queue=" + LivePlan.QUEUE_CAPACITY);
     mesh.awaitMembers();
-    mesh.pushBuiltInAs(HOLDER, NEAR, "timer", "service_millis=0");
+    mesh.pushBuiltInAs(
+        HOLDER, NEAR, "timer", "service_millis=" + PROBE_RUN_MILLIS, "scale_input=x");
     mesh.pushBuiltInAs(
         HOLDER, MODEL, "timer", "service_millis=" + plan.serviceMillis(), "scale_input=x");
     mesh.awaitHolders(MODEL, 1);
@@ -66,32 +71,44 @@ final class LiveMesh implements AutoCloseable {
     return mesh.nodes().stream().map(NodeProcess::apiPort).toList();
   }
 
-  /** Returns the latency of a request that runs in no time at its idle entry node. */
-  long localNanos() {
-    return fastNanos(HOLDER);
-  }
-
-  /** Returns the latency that one hop adds in an idle mesh. */
-  long hopNanos() {
-    return Math.max(0, fastNanos(OTHER) - fastNanos(HOLDER));
+  /** Measures what nodes add to the execution time, while the mesh has no other requests. */
+  LivePlan.Overhead measureOverhead(int workers) throws InterruptedException {
+    long local = meanNanos(HOLDER);
+    return new LivePlan.Overhead(local, Math.max(0, meanNanos(OTHER) - local), gapNanos(workers));
   }
 
   /**
-   * Estimates the undisturbed latency: the 10th percentile of sequential requests with zero
-   * execution time. The first half of the requests is warm-up.
+   * Returns the mean latency of requests with zero execution time. They have pauses between them,
+   * because real ones find sleeping threads and cold caches. The first half is warm-up.
    */
-  private long fastNanos(int entry) {
+  private long meanNanos(int entry) throws InterruptedException {
     PublicPortClient client = mesh.client(entry);
-    ModelInferRequest request = request(NEAR, 0);
-    Samples samples = new Samples();
+    long sum = 0;
     for (int i = 0; i < PROBES; i++) {
+      TimeUnit.MILLISECONDS.sleep(PROBE_RUN_MILLIS);
       long start = System.nanoTime();
-      var unused = client.infer(request, CALL_LIMIT);
-      if (i >= PROBES / 2) {
-        samples.add(System.nanoTime() - start);
-      }
+      var unused = client.infer(request(NEAR, 0), CALL_LIMIT);
+      sum += i < PROBES / 2 ? 0 : System.nanoTime() - start;
     }
-    return Samples.merged(List.of(samples)).quantile(0.1);
+    return sum / (PROBES / 2);
+  }
+
+  /** Returns the time that a worker loses for each run, although the next request waits. */
+  private long gapNanos(int workers) {
+    PublicPortClient client = mesh.client(HOLDER);
+    Runnable caller =
+        () -> {
+          for (int i = 0; i < BUSY_RUNS; i++) {
+            var unused = client.infer(request(NEAR, 1), CALL_LIMIT);
+          }
+        };
+    long start = System.nanoTime();
+    Stream.generate(() -> CompletableFuture.runAsync(caller, task -> new Thread(task).start()))
+        .limit(2L * workers)
+        .toList()
+        .forEach(CompletableFuture::join);
+    long eachNanos = (System.nanoTime() - start) / (2 * BUSY_RUNS);
+    return Math.max(0, eachNanos - TimeUnit.MILLISECONDS.toNanos(PROBE_RUN_MILLIS));
   }
 
   /** Creates a request whose execution time is the mean multiplied by {@code times}. */

@@ -59,32 +59,40 @@ record LivePlan(
   }
 
   /**
-   * Returns the trial for a load level.
+   * The times that real nodes add to a run.
    *
+   * @param processingNanos the latency of a request that runs in no time at its entry node
    * @param hopNanos the latency that a hop adds: a round trip, and the processing at both ends
+   * @param gapNanos the time that a busy worker loses between two runs
    */
-  Trial trial(int percent, long hopNanos, long processingNanos) {
-    return trial(percent, hopNanos, processingNanos, warmUpSeconds, countedSeconds);
+  record Overhead(long processingNanos, long hopNanos, long gapNanos) {}
+
+  /** Returns the trial for a load level. */
+  Trial trial(int percent, Overhead overhead) {
+    return trial(percent, overhead, warmUpSeconds, countedSeconds);
   }
 
   /** Returns the initial warm-up trial. */
   Trial heat() {
-    return trial(HEAT_PERCENT, 0, 0, heatSeconds, 0);
+    return trial(HEAT_PERCENT, new Overhead(0, 0, 0), heatSeconds, 0);
   }
 
-  private Trial trial(int percent, long hopNanos, long processingNanos, int warmUp, int counted) {
+  private Trial trial(int percent, Overhead overhead, int warmUp, int counted) {
+    long serviceNanos = serviceMillis * NANOS_PER_MILLI;
+    double speed = (double) serviceNanos / (serviceNanos + overhead.gapNanos());
+    long roundTripNanos = Math.max(0, overhead.hopNanos() - 2 * overhead.processingNanos());
     Setup setup =
         new Setup(
-            Collections.nCopies(nodes, new Setup.Spec(workers, 1, Antagonist.NONE)),
-            (from, to) -> from == to ? 0 : Math.max(0, hopNanos - 2 * processingNanos),
+            Collections.nCopies(nodes, new Setup.Spec(workers, speed, Antagonist.NONE)),
+            (from, to) -> from == to ? 0 : roundTripNanos,
             0,
             0,
             true,
             QUEUE_CAPACITY,
-            serviceMillis * NANOS_PER_MILLI,
+            serviceNanos,
             Setup.Reports.CURRENT,
             0,
-            processingNanos);
+            overhead.processingNanos());
     return new Trial(
         setup,
         Collections.nCopies(nodes, 1.0),
@@ -103,7 +111,8 @@ record LivePlan(
         arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
         %d s of warm-up. Latency counts from the scheduled send time.
         The simulation gets the same requests. A node's processing and the latency of one hop
-        are measured beforehand with sequential requests of zero execution time. Simulated values
+        are measured beforehand with sequential requests of zero execution time, and a worker's gap
+        between runs with a queue at one node. Simulated values
         are the mean of %d seeds; +- gives the 95%% confidence interval.
         live_err: the largest relative error of live against simulated p50 and p99, at either
         load. live_random_err: the same against a simulation of the router random, which shows how

@@ -78,14 +78,14 @@ public final class LiveRow {
         LiveLoad load = LiveLoad.connect(mesh.ports())) {
       printProgress("had its mesh");
       RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
-      long hopNanos = mesh.hopNanos();
-      long processingNanos = mesh.localNanos();
-      readings.put("live_processing_ms", processingNanos / NANOS_PER_MILLI);
+      LivePlan.Overhead overhead = mesh.measureOverhead(plan.workers());
+      readings.put("live_gap_ms", overhead.gapNanos() / NANOS_PER_MILLI);
+      readings.put("live_processing_ms", overhead.processingNanos() / NANOS_PER_MILLI);
       readings.put("live_nodes", (double) plan.nodes());
-      readings.put("live_hop_ms", hopNanos / NANOS_PER_MILLI);
+      readings.put("live_hop_ms", overhead.hopNanos() / NANOS_PER_MILLI);
       printProgress("was warm");
       for (int percent : LivePlan.PERCENTS) {
-        compare(mesh, load, plan.trial(percent, hopNanos, processingNanos), percent);
+        compare(mesh, load, plan.trial(percent, overhead), percent);
       }
       readings.put("live_err", worst);
       readings.put("live_random_err", worstOfWrongRouter);

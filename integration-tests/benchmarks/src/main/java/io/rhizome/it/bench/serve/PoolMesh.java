@@ -8,6 +8,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Readings;
+import io.rhizome.it.household.Household;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -75,6 +76,11 @@ final class PoolMesh implements MeshRow.Workload {
       mesh.load(i, MODEL);
     }
     mesh.awaitHolders(MODEL, mesh.nodes().size());
+  }
+
+  /** Waits until the second node stores the model's files. */
+  void awaitStandby() throws IOException, InterruptedException {
+    Household.await("a standby", () -> mesh.operate(1, "model", "ls").out().contains("node-2"));
   }
 
   void apply(String document) throws IOException, InterruptedException {

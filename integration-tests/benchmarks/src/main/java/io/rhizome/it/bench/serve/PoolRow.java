@@ -23,7 +23,7 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
               "library",
               2,
               PoolRow::measureLibrary,
-              "1,000 passages at two nodes with one loaded copy at first, over the same request run whole"),
+              "1,000 passages at two nodes with a loaded copy and a standby at first, over the same request run whole"),
           new PoolRow(
               "spread",
               2,
@@ -63,7 +63,7 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
     TimeUnit.SECONDS.sleep(CALM_SECONDS);
     pool.mesh().operate(1, "policy", "rm", "Placement/one");
     pool.share(true);
-    TimeUnit.SECONDS.sleep(CALM_SECONDS);
+    pool.awaitStandby();
     pool.mesh().awaitHolders(PoolMesh.MODEL, 1);
     double shared = pool.send(library);
     return pool.takeFaults()

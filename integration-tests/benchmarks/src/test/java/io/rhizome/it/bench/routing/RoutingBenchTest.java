@@ -28,7 +28,7 @@ class RoutingBenchTest {
 
   @Test
   void theLiveLoadTellsAGoodRouterFromABadOne() {
-    Trial trial = LivePlan.of(FULL).trial(90, 5_000_000, 0);
+    Trial trial = LivePlan.of(FULL).trial(90, new LivePlan.Overhead(0, 5_000_000, 0));
     double good = trial.run(91, RoutingPolicy.of("hot_cold")).quantileNanos(0.5);
     double bad = trial.run(91, RoutingPolicy.of("random")).quantileNanos(0.5);
 
