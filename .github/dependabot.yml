@@ -15,6 +15,7 @@ updates:
   - package-ecosystem: pip
     directories:
       - /.ci/linters
+      - /deploy/site
       - /integration-tests/benchmarks/src/main/scripts/race
       - /node/cli/src/main/resources/convert
     schedule:
