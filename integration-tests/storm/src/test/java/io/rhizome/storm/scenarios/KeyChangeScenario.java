@@ -71,7 +71,11 @@ final class KeyChangeScenario implements Scenario {
     Program unconfirmed = mesh.tryToOperate(OFFICE, "operator", "replace", "second");
     ScriptedMesh.assertFailed(unconfirmed);
     assertThat(unconfirmed.out())
-        .contains("keeps logbook version 1", "keeps Token/", "node-2 is away");
+        .contains(
+            "keeps logbook version 1",
+            "unverified, as reported by node-2",
+            "keeps Token/",
+            "node-2 is away");
     mesh.operate(OFFICE, "operator", "replace", "second", "--yes");
     assertThat(mesh.operate(OFFICE, "operator", "replace", "second", "--yes").out())
         .contains("nothing has changed");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.enrollment.Handover;
 import io.rhizome.node.core.resources.CanonicalJson;
@@ -13,6 +14,7 @@ import io.rhizome.v1.NodeInfo;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The models and releases of the mesh, also those that only absent nodes hold. Their signers may be
@@ -75,5 +77,33 @@ record KnownVersions(List<ModelSignature> unseen, List<ModelSignature> all) {
             .map(MeshSignatures::idOf)
             .distinct()
             .toList();
+  }
+
+  /**
+   * Returns what a routine replacement keeps. A node that answers must show a valid signature, or
+   * it could reserve an id for which a thief signs later. Absent nodes can show none, and come
+   * first because they get no new signatures.
+   */
+  List<Digest> keptAsRoutine(List<Digest> verified) {
+    return Stream.concat(unseen.stream().map(MeshSignatures::idOf), verified.stream())
+        .distinct()
+        .toList();
+  }
+
+  /** Names a version, and the nodes that report it if none has shown a valid signature. */
+  static String describe(ModelSignature version, List<Digest> verified, List<NodeInfo> nodes) {
+    List<String> reporters =
+        nodes.stream()
+            .filter(
+                node ->
+                    node.getModelsList().stream()
+                        .anyMatch(held -> held.getManifestId().equals(version.getManifestId())))
+            .map(NodeChoice::name)
+            .sorted()
+            .toList();
+    return verified.contains(MeshSignatures.idOf(version)) || reporters.isEmpty()
+        ? MeshSignatures.describe(version)
+        : "%s unverified, as reported by %s; if you do not know this version, revoke those nodes first"
+            .formatted(MeshSignatures.describe(version), String.join(", ", reporters));
   }
 }

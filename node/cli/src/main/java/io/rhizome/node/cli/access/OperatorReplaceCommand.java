@@ -187,10 +187,12 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     Identity signer = policy.node.operator.load();
     MeshSignatures found = MeshSignatures.askWithReleases(policy.node, signer, nodes);
     KnownVersions known = KnownVersions.of(view.snapshot(), nodes, found);
+    Map<String, PublicKey> keys = names.operatorKeys();
+    List<Digest> verified = found.ids(each -> MeshSignatures.isValid(each, keys));
     if (leaked) {
       keep.forEach(text -> addKept(text, view, names, known));
     } else {
-      known.all().forEach(version -> keptManifests.add(MeshSignatures.idOf(version)));
+      keptManifests.addAll(known.keptAsRoutine(verified));
       keptManifests.addAll(Handovers.stillKept(view.snapshot()));
       RevocationEffects.grantsOf(oldId::equals, view).forEach(grant -> keptGrants.add(grant.key()));
       List<Digest> needed = known.unseen().stream().map(MeshSignatures::idOf).toList();
@@ -220,7 +222,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
             each ->
                 say(
                     keptManifests.contains(MeshSignatures.idOf(each))
-                        ? "keeps " + MeshSignatures.describe(each)
+                        ? "keeps " + KnownVersions.describe(each, verified, nodes)
                         : "ends this key's signature of %s: it runs on where it is loaded, and no node loads it again"
                             .formatted(MeshSignatures.describe(each))));
     for (Resource grant : RevocationEffects.grantsOf(leaving::contains, view)) {
