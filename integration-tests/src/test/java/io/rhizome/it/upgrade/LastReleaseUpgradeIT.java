@@ -2,6 +2,7 @@
 package io.rhizome.it.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
@@ -11,6 +12,7 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.RealMesh;
 import java.io.IOException;
+import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,6 +55,14 @@ final class LastReleaseUpgradeIT {
         mesh.awaitMembers();
         mesh.pushBuiltIn(SHIP, "echo");
         Fleet fleet = new Fleet(mesh, LaterReleases.versionOf(mesh.node(OFFICE)));
+        mesh.operate(
+            SHIP,
+            "model",
+            "push",
+            SelfUpgradeIT.example(releases),
+            "--name=digits",
+            "--postprocess=softmax topk(1)");
+        fleet.failRequests();
         LaterReleases.Tree release = releases.next();
         mesh.operateInOwnProcess(
             OFFICE,
@@ -65,6 +75,7 @@ final class LastReleaseUpgradeIT {
         fleet.crashesTakeTheShipBackAndSpareTheOffice();
         fleet.aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits();
         fleet.bothUpgrade(release.version());
+        fleet.aModelThatFailedBeforeDoesNotCount(release.version());
         fleet.bothGoBackWithWhatTheNewReleaseWrote();
       } catch (Exception | AssertionError e) {
         System.out.println(mesh.logTails());
@@ -119,6 +130,24 @@ final class LastReleaseUpgradeIT {
       assertThat(mesh.operate(OFFICE, "node", "restart", "--on", "site=ship").out())
           .contains("restarted");
       assertThat(List.of(versionOf(OFFICE), versionOf(SHIP))).containsOnly(version);
+    }
+
+    private void aModelThatFailedBeforeDoesNotCount(String version) throws Exception {
+      await(
+          () -> {
+            failRequests();
+            return Files.readString(mesh.node(SHIP).log())
+                .contains("failed before the upgrade too");
+          });
+      assertThat(versionOf(SHIP)).isEqualTo(version);
+    }
+
+    private void failRequests() {
+      RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(SHIP));
+      for (int i = 0; i < 10; i++) {
+        assertThatThrownBy(() -> rest.infer("digits", SelfUpgradeIT.overflowingRequest()))
+            .hasMessageContaining("answered 500");
+      }
     }
 
     private void bothGoBackWithWhatTheNewReleaseWrote() throws Exception {

@@ -337,11 +337,7 @@ final class SelfUpgradeIT {
     mesh.operate(1, "node", "resume");
     await(() -> status.call().contains("COMPLETED"));
 
-    // The model overflows on these values, which stands in for a release that breaks it.
-    byte[] failing =
-        "{\"inputs\": [{\"name\": \"pixels\", \"datatype\": \"FP32\", \"shape\": [1, 1, 8, 8], \"data\": %s}]}"
-            .formatted(Collections.nCopies(64, "3e38"))
-            .getBytes(StandardCharsets.UTF_8);
+    byte[] failing = overflowingRequest();
     assertThatThrownBy(() -> rest.infer("digits", failing)).hasMessageContaining("answered 500");
     await(
         () -> {
@@ -356,7 +352,15 @@ final class SelfUpgradeIT {
         .until(() -> rest.get("/metrics").contains("rhizome_upgrade_failed 1"));
   }
 
-  private static String example(LaterReleases releases) {
+  /** The model digits overflows on this request, which stands in for a broken model or release. */
+  static byte[] overflowingRequest() {
+ return 
+        "{\"inputs\": [{\"name\": \"pixels\", \"datatype\": \"FP32\", \"shape\": [1, 1, 8, 8], \"data\": %s}]}"
+            .formatted(Collections.nCopies(64, "3e38"))
+            .getBytes(StandardCharsets.UTF_8);
+  }
+
+  static String example(LaterReleases releases) {
     return releases.installation().resolve("examples/digits.onnx").toString();
   }
 

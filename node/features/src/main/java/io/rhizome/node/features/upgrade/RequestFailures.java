@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Finds failing requests for which a new release is to blame. Only failures within this node count:
@@ -19,16 +21,28 @@ final class RequestFailures {
   /** Stands for all requests, of which those count as failed that met a defect of the node. */
   private static final String NODE = "node";
 
-  private static final int SAMPLE_REQUESTS = 10;
+  static final int SAMPLE_REQUESTS = 10;
 
   /** Each check takes at most one sample, so a single burst is not enough. */
   private static final int BAD_SAMPLES = 3;
 
   private final Map<String, Count> sampled = new TreeMap<>();
   private final Map<String, Integer> badInARow = new TreeMap<>();
+  private final Map<String, CompletableFuture<Boolean>> lookups = new TreeMap<>();
+  private final Function<String, CompletableFuture<Boolean>> failedBefore;
 
   /** The requests since the start of the process. */
-  record Count(long succeeded, long failed) {}
+  record Count(long succeeded, long failed) {
+    /** True if over 1 in 100 failed, which is too many to tell anything about the next release. */
+    boolean isFailing() {
+      return 99 * failed > succeeded;
+    }
+  }
+
+  /** Creates a judge. {@code failedBefore} looks an id up if the release before was 0.5. */
+  RequestFailures(Function<String, CompletableFuture<Boolean>> failedBefore) {
+    this.failedBefore = failedBefore;
+  }
 
   /** Returns the counts of the node, and of its models by their ids. */
   static SortedMap<String, Count> count(RequestCounters counters, List<Residency> models) {
@@ -47,10 +61,10 @@ final class RequestFailures {
     return counts;
   }
 
-  /** Returns what fails too often before a switch to tell anything after it: over 1 in 100. */
+  /** Returns what fails too often before a switch to tell anything after it. */
   static List<String> failingAlready(SortedMap<String, Count> counts) {
     return counts.entrySet().stream()
-        .filter(each -> 99 * each.getValue().failed() > each.getValue().succeeded())
+        .filter(each -> each.getValue().isFailing())
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -69,6 +83,13 @@ final class RequestFailures {
             badInARow.put(id, failed > succeeded ? badInARow.getOrDefault(id, 0) + 1 : 0);
           }
         });
-    return badInARow.values().stream().anyMatch(bad -> bad >= BAD_SAMPLES);
+    return badInARow.keySet().stream()
+        .filter(id -> badInARow.getOrDefault(id, 0) >= BAD_SAMPLES)
+        .anyMatch(id -> !before.build().isEmpty() || !mayHaveFailedBefore(id));
+  }
+
+  /** The verdict waits while the lookup runs. */
+  private boolean mayHaveFailedBefore(String id) {
+    return lookups.computeIfAbsent(id, failedBefore).getNow(true);
   }
 }

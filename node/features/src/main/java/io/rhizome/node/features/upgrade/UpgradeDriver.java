@@ -2,6 +2,7 @@
 package io.rhizome.node.features.upgrade;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.AskToStayRequest;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.RoundDriver;
@@ -12,6 +13,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.reports.MeshReports;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
@@ -22,6 +24,7 @@ import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,7 +57,8 @@ final class UpgradeDriver implements AutoCloseable {
   private final Turns turns;
   private final RoundDriver rounds;
   private final Switch.Parts parts;
-  private final RequestFailures requests = new RequestFailures();
+  private final RequestFailures requests = new RequestFailures(this::failedBefore);
+  private volatile @Nullable MeshReports history;
 
   private @Nullable Attempt attempt;
   private @Nullable Trial trial;
@@ -192,6 +196,37 @@ final class UpgradeDriver implements AutoCloseable {
           publish();
           wake();
         });
+  }
+
+  void useHistory(MeshReports reports) {
+    history = reports;
+  }
+
+  /** Looks up whether the requests that {@link RequestFailures} counts by an id failed already. */
+  private CompletableFuture<Boolean> failedBefore(String id) {
+    String model =
+        node.models().resident().stream()
+            .filter(held -> held.manifest().equals(id))
+            .map(Residency::model)
+            .findFirst()
+            .orElse("");
+    try {
+      return new EarlierFailures(
+              Objects.requireNonNull(history)::read, mesh.ownSite(), directory.switchMillis())
+          .include(model)
+          .thenApply(
+              failed -> {
+                if (failed) {
+                  log.info(
+                      "requests for {} failed before the upgrade too, so they do not count against this release",
+                      model.isEmpty() ? "this node" : model);
+                }
+                return failed;
+              });
+    } catch (IOException e) {
+      log.warn("cannot read the time of the upgrade: {}", e.getMessage());
+      return CompletableFuture.completedFuture(false);
+    }
   }
 
   List<Problem> problems() {

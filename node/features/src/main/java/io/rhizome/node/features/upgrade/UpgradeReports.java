@@ -145,7 +145,7 @@ final class UpgradeReports {
                 ProblemKind.UPGRADE_BLOCKED.ofThisNode(
                     "the node cannot follow %s: %s".formatted(title, obstacle),
                     own.stage() == Stage.BLOCKED
-                        ? "free its disk or raise its link's cap; if no node has the release, run `rhizome upgrade PACKAGE` again"
+                        ? "if no node has the release, or its signer was revoked, run `rhizome upgrade PACKAGE` again; otherwise free its disk or raise its link's cap"
                         : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
         .ifPresent(problems::add);
     if (leads && attempt.isRunning()) {
