@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -65,16 +64,12 @@ public final class HostHooks {
       of = {
         "java/lang/management/ThreadMXBean.getCurrentThreadCpuTime()J",
         "com/sun/management/ThreadMXBean.getCurrentThreadCpuTime()J",
+        "java/lang/management/RuntimeMXBean.getUptime()J",
         "java/lang/management/GarbageCollectorMXBean.getCollectionCount()J",
         "java/lang/management/GarbageCollectorMXBean.getCollectionTime()J"
       })
   public static long noEffort(Object bean) {
     return 0;
-  }
-
-  @Hook(kind = CALL, of = "java/lang/ProcessHandle$Info.startInstant()Ljava/util/Optional;")
-  public static Optional<Instant> processStart(Object info) {
-    return Optional.empty();
   }
 
   @Hook(kind = BEFORE, of = "java/lang/ProcessBuilder.start()Ljava/lang/Process;")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import java.lang.management.ManagementFactory;
 import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
@@ -307,9 +308,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private static String readyLine(Node node) {
-    Instant now = Instant.now();
-    Instant started = ProcessHandle.current().info().startInstant().orElse(now);
-    double seconds = Duration.between(started, now).toMillis() / 1000.0;
+    // The process may be much older than this Java, because a restart replaces it in place.
+    double seconds = ManagementFactory.getRuntimeMXBean().getUptime() / 1000.0;
     return String.format(
         Locale.ROOT,
         "ready: node %s (%s) api %s http %s mesh %s after %.2f s",

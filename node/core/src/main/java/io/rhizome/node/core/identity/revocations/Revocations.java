@@ -248,7 +248,10 @@ public final class Revocations {
       saved = files.append(accepted);
       var unused = publish(accepted);
     }
-    log.info("took {} revocations that this node's policy did not have", accepted.size());
+    // A new node may get the mesh's old revocations just before its first policy.
+    if (policy.get().snapshot().version() > 0) {
+      log.info("took {} revocation(s) that this node's policy did not have", accepted.size());
+    }
     enrolled.filterAgain();
     listeners.forEach(listener -> listener.accept(Source.OTHER));
     return new Taken(accepted.size(), saved);

@@ -4,6 +4,10 @@ package io.rhizome.node.core.identity.revocations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.Delegation;
@@ -11,6 +15,7 @@ import io.rhizome.node.core.identity.Signing;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Handover;
 import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.core.identity.origins.SignedMesh;
@@ -49,6 +54,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 final class RevocationsTest {
   private static final ResourceKey KEY = new ResourceKey("ApiKey", "k");
@@ -624,5 +630,31 @@ final class RevocationsTest {
     }
     assertThat(PolicyCodec.image(PolicyCodec.encode(voter.image())).snapshot().resources())
         .hasSize(PolicyLimits.MAX_RESOURCES + 3);
+  }
+
+  @Test
+  void logsNoMissingRevocationBeforeTheFirstPolicy() throws IOException {
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    Logger logger = (Logger) LoggerFactory.getLogger(Revocations.class);
+    Revocations fresh =
+        new Revocations(
+            StateDirectory.open(dir.resolve("fresh")),
+            new PolicyEnrolledMembers(node.enrolled.current()),
+            mesh.verifier::signatures,
+            node.wallMillis::get,
+            Runnable::run);
+    Origin deleted = originOf(deletion(mesh.operator));
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.INFO);
+    try {
+      assertThat(fresh.merge(List.of(PolicyCodec.encode(deleted)))).isEqualTo(1);
+      assertThat(lines.list).isEmpty();
+      assertThat(node.offer(deleted)).isEqualTo(1);
+      assertThat(lines.list).hasSize(1);
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(lines);
+    }
   }
 }
