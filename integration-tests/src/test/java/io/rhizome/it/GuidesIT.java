@@ -254,6 +254,7 @@ final class GuidesIT {
               joining.remove(0);
               return repeat("rhizome site ls", "degraded");
             })
+        .before("^rhizome upgrade", command -> workWithoutAKey(aboard.get(0)))
         .before("^rhizome mesh replace-ca", command -> type("wait $!"))
         .before(
             "^rhizome policy recover",
@@ -290,6 +291,11 @@ final class GuidesIT {
     assertThat(follow("fleet"))
         .contains(
             "ship-1-a", "ship-1-b", "no change of the CA is under way", "digits", "policy version");
+  }
+
+  private static String workWithoutAKey(Terminal crew) throws IOException {
+    assertThat(crew.type("rhizome status")).contains("ship-1-a").doesNotContain("PERMISSION_DENIED");
+    return crew.type("rhizome node pause && rhizome node resume");
   }
 
   @Test

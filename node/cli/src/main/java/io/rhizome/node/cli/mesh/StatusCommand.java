@@ -56,6 +56,10 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return node.node.readOrRetryAsOwner(this::print);
+  }
+
+  private int print() {
     try (NodeClient client = node.connect()) {
       if (reports.isWanted()) {
         if (!json) {

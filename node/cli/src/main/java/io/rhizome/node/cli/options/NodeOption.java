@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.KnownMesh;
@@ -12,6 +13,7 @@ import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.InputException;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,8 +23,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -87,7 +89,7 @@ public final class NodeOption {
 
   /** Returns the key of the user's own mesh if the command enters there without a client's key. */
   private Optional<Path> impliedOperatorKey() {
-    if (!apiKey.isEmpty() || apiKeyFile != null || clientKey != null) {
+    if (hasClientKey()) {
       return Optional.empty();
     }
     UserMesh mesh = UserMesh.ofThisUser();
@@ -111,9 +113,7 @@ public final class NodeOption {
   /** True on a computer that has only a pairing, unless the options lead elsewhere. */
   private boolean isForPairedClient() {
     return address.isEmpty()
-        && apiKey.isEmpty()
-        && apiKeyFile == null
-        && clientKey == null
+        && !hasClientKey()
         && operator.chosen().isEmpty()
         && ConnectState.isOnlyClient()
         && !ConnectState.listens(Endpoint.parse(LOCAL));
@@ -141,10 +141,7 @@ public final class NodeOption {
    * owner may pause it and choose its engines, and lets the rest of the command sign with that.
    */
   public Identity loadOperatorOrOwner() throws IOException {
-    Optional<Path> settings =
-        Stream.of(Path.of(NodeConfig.FILE), UserMesh.ofThisUser().settings())
-            .filter(Files::exists)
-            .findFirst();
+    Optional<Path> settings = OtherNodes.ofThisUser().owned();
     if (operator.chosen().isEmpty() && !Files.exists(operator.file()) && settings.isPresent()) {
       NodeConfig config = NodeConfig.load(settings.get(), System.getenv(), new TreeMap<>());
       operator.signWith(
@@ -153,6 +150,33 @@ public final class NodeOption {
               NodeSealing.key(config, System.getenv())));
     }
     return operator.load();
+  }
+
+  /** Runs a read. If the node asks for a key and none was given, repeats it as the node's owner. */
+  public int readOrRetryAsOwner(IntSupplier read) {
+    try {
+      return read.getAsInt();
+    } catch (StatusRuntimeException refusal) {
+      if (refusal.getStatus().getCode() != Status.Code.UNAUTHENTICATED
+          || hasClientKey()
+          || operator.fileIfThere() != null) {
+        throw refusal;
+      }
+      try {
+        Identity unused = loadOperatorOrOwner();
+        return read.getAsInt();
+      } catch (IOException
+          | ConfigException
+          | InputException
+          | StatusRuntimeException notTheOwner) {
+        refusal.addSuppressed(notTheOwner);
+        throw refusal;
+      }
+    }
+  }
+
+  private boolean hasClientKey() {
+    return !apiKey.isEmpty() || apiKeyFile != null || clientKey != null;
   }
 
   /** Resolves the option as a node name, falling back to a host name. */

@@ -12,6 +12,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.storage.NodeSealing;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.pairing.CodeRedeemer;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;

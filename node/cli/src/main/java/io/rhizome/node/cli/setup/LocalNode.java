@@ -6,6 +6,7 @@ import io.rhizome.node.Node;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.ConnectState;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

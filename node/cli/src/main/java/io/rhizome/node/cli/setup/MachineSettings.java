@@ -3,6 +3,7 @@ package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import java.io.IOException;
 import java.io.UncheckedIOException;

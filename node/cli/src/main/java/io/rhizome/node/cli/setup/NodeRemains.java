@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import io.rhizome.node.cli.options.OtherNodes;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,13 +21,13 @@ import java.util.stream.Stream;
  * @param directory where the files are now
  */
 record NodeRemains(Path directory) {
-  private static final String SUFFIX = ".left";
 
   /** Renames a stopped node's directory, so that nothing starts it and its place is free. */
   static NodeRemains setAside(Path directory) {
-    Path aside = directory.resolveSibling(directory.getFileName() + SUFFIX);
+    Path aside = directory.resolveSibling(directory.getFileName() + OtherNodes.LEFT_SUFFIX);
     for (int number = 2; Files.exists(aside, LinkOption.NOFOLLOW_LINKS); number++) {
-      aside = directory.resolveSibling(directory.getFileName() + SUFFIX + "-" + number);
+      aside =
+          directory.resolveSibling(directory.getFileName() + OtherNodes.LEFT_SUFFIX + "-" + number);
     }
     try {
       return new NodeRemains(Files.move(directory, aside, StandardCopyOption.ATOMIC_MOVE));
@@ -34,10 +35,6 @@ record NodeRemains(Path directory) {
       // The directory is a mount point, or on a read-only disk. The description says so.
       return new NodeRemains(directory);
     }
-  }
-
-  static boolean isSetAside(Path directory) {
-    return String.valueOf(directory.getFileName()).matches(".+\\" + SUFFIX + "(-\\d+)?");
   }
 
   /** Lists what stays on this machine, a line each. */
@@ -50,7 +47,7 @@ record NodeRemains(Path directory) {
       lines.add(
           "    its operator.key still controls the mesh; keep it secret, or end it with `rhizome operator rm`");
     }
-    if (!isSetAside(directory)) {
+    if (!OtherNodes.isSetAside(directory)) {
       lines.add(
           "    it could not be renamed, so `rhizome up` would start the node again until you empty it");
     }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * directory. When it starts, systemd gives that directory to the unit's user.
  */
 final class SystemdService {
-  static final Path NODES = Path.of("/var/lib/rhizome");
-  private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,63}");
+  static final Path NODES = OtherNodes.SERVICES;
 
   private final String instance;
 
@@ -34,17 +33,12 @@ final class SystemdService {
     }
     Path whole = dir.toAbsolutePath().normalize();
     String name = String.valueOf(whole.getFileName());
-    if (!NODES.equals(whole.getParent()) || !isInstance(whole)) {
+    if (!NODES.equals(whole.getParent()) || !OtherNodes.isInstance(whole)) {
       throw new ConfigException(
           "--service cannot run a node in %s; leave DIR out, or give %s/NAME with a name of letters, digits and dashes"
               .formatted(dir, NODES));
     }
     return new SystemdService(name);
-  }
-
-  /** Returns whether a directory's name can be that of an instance. */
-  static boolean isInstance(Path directory) {
-    return INSTANCE.matcher(String.valueOf(directory.getFileName())).matches();
   }
 
   Path directory() {

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.text.ConfigException;

@@ -38,7 +38,8 @@ public final class OperatorProofs {
           "rhizome.v1.PlacementService/DrainNode",
           "rhizome.v1.PlacementService/GetPlacement",
           "rhizome.v1.PolicyService/GetPolicy",
-          "rhizome.v1.PolicyService/PolicyStatus");
+          "rhizome.v1.PolicyService/PolicyStatus",
+          "rhizome.v1.ProblemService/ListProblems");
 
   private static final Status MISMATCH =
       Status.UNAUTHENTICATED.withDescription(
