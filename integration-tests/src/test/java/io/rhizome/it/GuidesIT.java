@@ -255,6 +255,7 @@ final class GuidesIT {
               return repeat("rhizome site ls", "degraded");
             })
         .before("^rhizome upgrade", command -> workWithoutAKey(aboard.get(0)))
+        .insteadOf("^rhizome node restart", command -> restart(command, aboard.get(0)))
         .before("^rhizome mesh replace-ca", command -> type("wait $!"))
         .before(
             "^rhizome policy recover",
@@ -294,8 +295,20 @@ final class GuidesIT {
   }
 
   private static String workWithoutAKey(Terminal crew) throws IOException {
-    assertThat(crew.type("rhizome status")).contains("ship-1-a").doesNotContain("PERMISSION_DENIED");
+    assertThat(crew.type("rhizome status"))
+        .contains("ship-1-a")
+        .doesNotContain("PERMISSION_DENIED");
     return crew.type("rhizome node pause && rhizome node resume");
+  }
+
+  /** Types a restart, after which a node must count its time to be ready from the new start. */
+  private String restart(String command, Terminal box) throws IOException {
+    long askedNanos = System.nanoTime();
+    String printed = type(command);
+    String told = box.type("grep -h '^ready:' screen-*.log | grep -o 'after .*'");
+    assertThat(Double.parseDouble(told.replaceFirst("(?s).*after ([\\d.]+) s.*", "$1")))
+        .isLessThan((System.nanoTime() - askedNanos) / 1e9);
+    return printed;
   }
 
   @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.upgrade;
 
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -312,7 +311,7 @@ final class SelfUpgradeIT {
     mesh.startAll();
     mesh.operate(
         1, "model", "push", example(releases), "--name=digits", "--postprocess=softmax topk(1)");
-    restartCountsItsOwnTime(mesh);
+    assertThat(mesh.operate(1, "node", "restart").out()).contains("restarted");
     String installed = LaterReleases.versionOf(mesh.node(1));
     String archive = releases.pack(releases.next(), ".tar").toString();
     Callable<String> status = () -> mesh.tryToOperate(1, "upgrade", "status", "--json").out();
@@ -353,20 +352,11 @@ final class SelfUpgradeIT {
         .until(() -> rest.get("/metrics").contains("rhizome_upgrade_failed 1"));
   }
 
-  private static void restartCountsItsOwnTime(LocalMesh mesh) throws Exception {
-    long askedNanos = System.nanoTime();
-    assertThat(mesh.operate(1, "node", "restart").out()).contains("restarted");
-    Callable<List<Double>> seconds = () -> Pattern.compile("ready: node .* after (\\S+) s").matcher(Files.readString(mesh.node(1).log())).results().map(line -> Double.valueOf(line.group(1))).toList();
-    await(() -> seconds.call().size() == 2);
-    assertThat(seconds.call().get(1)).isLessThan((System.nanoTime() - askedNanos) / 1e9);
-  }
-
   /** The model digits overflows on this request, which stands in for a broken model or release. */
   static byte[] overflowingRequest() {
- return 
-        "{\"inputs\": [{\"name\": \"pixels\", \"datatype\": \"FP32\", \"shape\": [1, 1, 8, 8], \"data\": %s}]}"
-            .formatted(Collections.nCopies(64, "3e38"))
-            .getBytes(StandardCharsets.UTF_8);
+    return "{\"inputs\": [{\"name\": \"pixels\", \"datatype\": \"FP32\", \"shape\": [1, 1, 8, 8], \"data\": %s}]}"
+        .formatted(Collections.nCopies(64, "3e38"))
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   static String example(LaterReleases releases) {
