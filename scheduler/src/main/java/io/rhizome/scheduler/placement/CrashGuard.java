@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-final class CrashGuard {
+public final class CrashGuard {
   /** The crashes in a row after which a version gets no further copy. */
-  static final int MAX_CRASHES = 3;
+  public static final int MAX_CRASHES = 3;
 
   /** The most crashed loads that are kept. The oldest are forgotten. */
   static final int MAX_CRASHED = 192;
@@ -50,7 +50,8 @@ final class CrashGuard {
    *
    * @param previous null if the node is new to this owner
    */
-  void onReport(NodeId from, @Nullable NodeReport previous, NodeReport report, List<Move> intents) {
+  public void onReport(
+      NodeId from, @Nullable NodeReport previous, NodeReport report, List<Move> intents) {
     int epoch = report.history().bootEpoch();
     if (previous == null) {
       for (Attempt heard : report.history().attempts()) {
@@ -88,7 +89,7 @@ final class CrashGuard {
   }
 
   /** Finds the loads whose process is gone. */
-  void onRound(MembershipView membership) {
+  public void onRound(MembershipView membership) {
     round++;
     crashed.clear();
     new LinkedHashMap<>(unfinished)
@@ -114,7 +115,7 @@ final class CrashGuard {
    * The moves of a plan without the loads that would put too many nodes at risk. Unless the version
    * has crashed a node, their files are fetched meanwhile, so that all nodes share one download.
    */
-  List<Move> admit(List<Move> moves, List<PlacementNode> nodes) {
+  public List<Move> admit(List<Move> moves, List<PlacementNode> nodes) {
     Map<VersionKey, Integer> warm = new LinkedHashMap<>();
     nodes.stream()
         .flatMap(node -> node.report().replicas().stream())
@@ -146,7 +147,7 @@ final class CrashGuard {
   }
 
   /** The loads that nodes are to remember. */
-  List<Attempt> attempts() {
+  public List<Attempt> attempts() {
     Stream<Load> running =
         unfinished.keySet().stream()
             .filter(load -> !crashed.contains(load))

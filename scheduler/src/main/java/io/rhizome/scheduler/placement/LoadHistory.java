@@ -31,11 +31,11 @@ public record LoadHistory(int bootEpoch, List<Attempt> attempts) {
     attempts = List.copyOf(attempts);
   }
 
-  static int bootEpochOf(Member member) {
+  public static int bootEpochOf(Member member) {
     return (int) (member.incarnation() >>> Integer.SIZE);
   }
 
-  LoadHistory only(Predicate<String> models) {
+  public LoadHistory only(Predicate<String> models) {
     return new LoadHistory(
         bootEpoch,
         attempts.stream().filter(attempt -> models.test(attempt.key().model())).toList());

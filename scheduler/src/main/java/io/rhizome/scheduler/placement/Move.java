@@ -62,7 +62,7 @@ public record Move(
   }
 
   /** Returns this move without the condition on the node's number of copies. */
-  Move unconditional() {
+  public Move unconditional() {
     return new Move(action, key, node, reason, profile, onGpu, Integer.MAX_VALUE);
   }
 }

@@ -58,7 +58,7 @@ public record NodeReport(
   }
 
   /** Returns this report with the replicas and demand of some models only. */
-  NodeReport only(Predicate<String> models) {
+  public NodeReport only(Predicate<String> models) {
     Map<VersionKey, Double> asked = new LinkedHashMap<>();
     demand.forEach(
         (key, rate) -> {
@@ -80,7 +80,7 @@ public record NodeReport(
   }
 
   /** Returns this report as it reads once the node has begun all these moves. */
-  NodeReport during(List<Move> moves) {
+  public NodeReport during(List<Move> moves) {
     NodeReport expected = this;
     for (Move move : moves) {
       expected = expected.during(move);
@@ -89,7 +89,7 @@ public record NodeReport(
   }
 
   /** Returns this report as it reads once the node has begun a move. */
-  NodeReport during(Move move) {
+  public NodeReport during(Move move) {
     if (move.action() == Move.Action.UNLOAD) {
       return with(Replica.idle(move.key(), Replica.State.STORED, false, move.profile()));
     }
@@ -102,7 +102,7 @@ public record NodeReport(
   }
 
   /** Returns this report with one replica added or replaced. */
-  NodeReport with(Replica replica) {
+  public NodeReport with(Replica replica) {
     List<Replica> all = new ArrayList<>(replicas);
     all.removeIf(other -> other.key().equals(replica.key()));
     all.add(replica);
@@ -120,7 +120,7 @@ public record NodeReport(
         resources, draining, copies, busyCores, replicas, demand, history, needed);
   }
 
-  Optional<Replica> replica(VersionKey key) {
+  public Optional<Replica> replica(VersionKey key) {
     return replicas.stream().filter(replica -> replica.key().equals(key)).findFirst();
   }
 }

@@ -13,25 +13,25 @@ import java.util.Comparator;
  */
 public record Shards(int bits) {
   /** The number of shards. It is part of the protocol between nodes. */
-  static final int COUNT = 4;
+  public static final int COUNT = 4;
 
-  static final Shards NONE = new Shards(0);
+  public static final Shards NONE = new Shards(0);
 
-  static int of(String model) {
+  public static int of(String model) {
     return Math.floorMod(Long.hashCode(Rendezvous.key(model)), COUNT);
   }
 
   /** The order in which nodes take over a shard. */
-  static Comparator<NodeId> succession(int shard) {
+  public static Comparator<NodeId> succession(int shard) {
     long key = Rendezvous.key("placement", shard);
     return Comparator.comparingLong(node -> Rendezvous.rank(node, key));
   }
 
-  Shards with(int shard) {
+  public Shards with(int shard) {
     return new Shards(bits | (1 << shard));
   }
 
-  boolean has(int shard) {
+  public boolean has(int shard) {
     return (bits & (1 << shard)) != 0;
   }
 }

@@ -78,7 +78,7 @@ public record SiteFacts(
         : uplinks;
   }
 
-  boolean hasPowerBudget() {
+  public boolean hasPowerBudget() {
     return Double.isFinite(powerBudgetWatts);
   }
 }

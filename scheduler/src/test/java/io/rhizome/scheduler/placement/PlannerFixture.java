@@ -9,6 +9,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.protocol.IntentRunner;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,32 +21,32 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** A mesh that tests describe node by node. A node's site is the first letter of its name. */
-final class PlannerFixture implements PlacementView {
-  static final VersionKey MODEL = new VersionKey("m", 1);
-  static final ModelProfile PROFILE = new ModelProfile("onnx", 100, 200, true);
+public final class PlannerFixture implements PlacementView {
+  public static final VersionKey MODEL = new VersionKey("m", 1);
+  public static final ModelProfile PROFILE = new ModelProfile("onnx", 100, 200, true);
 
-  final Map<String, SiteFacts> sites = new TreeMap<>();
+  public final Map<String, SiteFacts> sites = new TreeMap<>();
   private final Map<NodeId, Machine> machines = new LinkedHashMap<>();
 
-  static final class Machine implements IntentRunner.Host {
-    final String name;
+  public static final class Machine implements IntentRunner.Host {
+    public final String name;
     final SortedMap<String, String> labels = new TreeMap<>();
     final Map<VersionKey, Replica> replicas = new TreeMap<>();
-    final Map<VersionKey, Double> demand = new TreeMap<>();
+    public final Map<VersionKey, Double> demand = new TreeMap<>();
     final List<VersionKey> jobs = new ArrayList<>();
-    final List<Move> begun = new ArrayList<>();
+    public final List<Move> begun = new ArrayList<>();
     Place place;
-    LoadHistory history = LoadHistory.NONE;
-    long memory = 1_000_000;
+    public LoadHistory history = LoadHistory.NONE;
+    public long memory = 1_000_000;
     long gpu;
     long disk = 1_000_000;
     int slots = 10;
     String engine = "onnx";
     boolean reporting = true;
     boolean draining;
-    boolean metered;
-    int dutyRank;
-    Member.Status status = Member.Status.ALIVE;
+    public boolean metered;
+    public int dutyRank;
+    public Member.Status status = Member.Status.ALIVE;
 
     Machine(String name) {
       this.name = name;
@@ -53,11 +54,11 @@ final class PlannerFixture implements PlacementView {
       labels.put("site", place.site());
     }
 
-    Machine has(Replica.State state) {
+    public Machine has(Replica.State state) {
       return has(Replica.idle(MODEL, state, false, PROFILE));
     }
 
-    Machine has(Replica replica) {
+    public Machine has(Replica replica) {
       replicas.put(replica.key(), replica);
       return this;
     }
@@ -79,11 +80,11 @@ final class PlannerFixture implements PlacementView {
     }
   }
 
-  static NodeId id(String name) {
+  public static NodeId id(String name) {
     return NodeId.ofPublicKey(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  static PlacementRule replicas(int min, int max, Quota... further) {
+  public static PlacementRule replicas(int min, int max, Quota... further) {
     List<Quota> quotas = new ArrayList<>(List.of(further));
     quotas.add(new Quota(labels -> true, min, max));
     return new PlacementRule(
@@ -94,11 +95,11 @@ final class PlannerFixture implements PlacementView {
         PlacementRule.Versions.CURRENT);
   }
 
-  static Quota atSite(String site, int min, int max) {
+  public static Quota atSite(String site, int min, int max) {
     return new Quota(labels -> site.equals(labels.get("site")), min, max);
   }
 
-  Machine node(String name) {
+  public Machine node(String name) {
     return machines.computeIfAbsent(id(name), id -> new Machine(name));
   }
 
@@ -110,11 +111,11 @@ final class PlannerFixture implements PlacementView {
     return List.copyOf(machines.values());
   }
 
-  Machine node(NodeId id) {
+  public Machine node(NodeId id) {
     return Objects.requireNonNull(machines.get(id));
   }
 
-  PlacementPlan plan(PlacementRule rule) {
+  public PlacementPlan plan(PlacementRule rule) {
     List<PlacementNode> nodes = new ArrayList<>();
     machines.forEach(
         (id, node) ->

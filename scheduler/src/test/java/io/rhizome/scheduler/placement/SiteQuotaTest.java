@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Member;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.Replica.State;
+import io.rhizome.scheduler.placement.protocol.IntentRunner;
+import io.rhizome.scheduler.placement.protocol.PlacementAgent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

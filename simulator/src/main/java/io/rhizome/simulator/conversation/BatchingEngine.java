@@ -93,7 +93,7 @@ public final class BatchingEngine {
     return withoutToken;
   }
 
-  int cachedTokens(TraceRequest request) {
+  public int cachedTokens(TraceRequest request) {
     return cache.cachedTokens(request);
   }
 

@@ -30,7 +30,8 @@ public record EngineModel(
     boolean disaggregated) {
 
   /** Returns an engine that only reads prompts. */
-  static EngineModel disaggregated(double prefillPerSecond, double tokenNanos, int cacheTokens) {
+  public static EngineModel disaggregated(
+      double prefillPerSecond, double tokenNanos, int cacheTokens) {
     return new EngineModel(
         prefillPerSecond, tokenNanos, 0, 0, 1, Integer.MAX_VALUE, cacheTokens, true);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Simulates engines for language models, fits them to recordings of real ones, and replays
- * conversations on them. Start with {@link io.rhizome.simulator.conversation.BatchingEngine}.
+ * Simulates engines for language models, and fits them to recordings of real ones. Start with
+ * {@link io.rhizome.simulator.conversation.BatchingEngine}.
  */
 @NullMarked
 package io.rhizome.simulator.conversation;

@@ -30,14 +30,14 @@ public final class SimModels {
   /** The engine of all simulated models. */
   public static final String ENGINE = "onnx";
 
-  static final ModelProfile PROFILE = new ModelProfile(ENGINE, 20_000_000, 40_000_000, true);
-  static final int CORES = 4;
+  public static final ModelProfile PROFILE = new ModelProfile(ENGINE, 20_000_000, 40_000_000, true);
+  public static final int CORES = 4;
 
   /** The maximum number of versions in a node's store. Gossip enforces its own limit of 512. */
   static final int MAX_STORED = 256;
 
   /** The costs of each model in the placement experiments. */
-  static final Costs COSTS = new Costs(PROFILE, 500_000_000, 100_000_000);
+  public static final Costs COSTS = new Costs(PROFILE, 500_000_000, 100_000_000);
 
   private static final String DIGEST = "1".repeat(64);
 
@@ -81,7 +81,7 @@ public final class SimModels {
   }
 
   /** Returns the resources of a node whose models have the {@link #PROFILE}. */
-  static NodeResources resources(int freeSlots, int stored) {
+  public static NodeResources resources(int freeSlots, int stored) {
     return resources(CORES, freeSlots * PROFILE.memoryBytes(), 0, stored);
   }
 

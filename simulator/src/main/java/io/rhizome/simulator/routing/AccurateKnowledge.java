@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * healthy, reachable and in their configured region. Only the announcement that a cold holder has
  * loaded the model arrives with a delay.
  */
-final class AccurateKnowledge implements NodeKnowledge {
+public final class AccurateKnowledge implements NodeKnowledge {
   private static final long VERSION = 1;
 
   private final Setup setup;
@@ -32,7 +32,7 @@ final class AccurateKnowledge implements NodeKnowledge {
   private final Map<BitSet, Holders> known = new LinkedHashMap<>();
   private final Holders[] holders;
 
-  AccurateKnowledge(Setup setup) {
+  public AccurateKnowledge(Setup setup) {
     this.setup = setup;
     this.rules = RouteRules.NONE.loadingOnDemand(setup.loadsOnDemand());
     this.holders = new Holders[setup.nodes().size()];

@@ -47,7 +47,7 @@ public record Interval(double mean, double half) {
   }
 
   /** Returns true if this interval is entirely below the other. */
-  boolean isBelow(Interval other) {
+  public boolean isBelow(Interval other) {
     return mean + half < other.mean - other.half;
   }
 }

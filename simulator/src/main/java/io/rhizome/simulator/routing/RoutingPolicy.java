@@ -11,8 +11,8 @@ import java.util.TreeMap;
 /** The name and parameters of a built-in router or of one of the simulator's reference routers. */
 public record RoutingPolicy(String name, SortedMap<String, String> parameters)
     implements RoutingMesh.RouterSource {
-  static final String OMNISCIENT = "omniscient";
-  static final String LEAST_LOADED = "least_loaded";
+  public static final String OMNISCIENT = "omniscient";
+  public static final String LEAST_LOADED = "least_loaded";
 
   private static final Routers ROUTERS = new Routers(List.of());
 
@@ -26,7 +26,7 @@ public record RoutingPolicy(String name, SortedMap<String, String> parameters)
   }
 
   /** Returns a copy with an additional parameter. */
-  RoutingPolicy with(String parameter, double value) {
+  public RoutingPolicy with(String parameter, double value) {
     SortedMap<String, String> more = new TreeMap<>(parameters);
     String text = value == StrictMath.rint(value) ? String.valueOf((long) value) : "" + value;
     more.put(parameter, text);

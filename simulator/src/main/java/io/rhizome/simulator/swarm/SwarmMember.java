@@ -36,20 +36,20 @@ public final class SwarmMember {
   private final EventQueue events;
   private final ChunkIndex index;
   private final Random random;
-  final NodeId id;
-  final String site;
-  final BitSet have = new BitSet();
-  Conduct conduct = Conduct.HONEST;
-  long maxRate;
+  public final NodeId id;
+  public final String site;
+  public final BitSet have = new BitSet();
+  public Conduct conduct = Conduct.HONEST;
+  public long maxRate;
 
   /** The mean time that a message takes on a busy processor. */
-  long nanosPerMessage;
+  public long nanosPerMessage;
 
-  boolean complete;
-  long completedAt;
-  String failure = "";
-  long receivedBytes;
-  long servedBytes;
+  public boolean complete;
+  public long completedAt;
+  public String failure = "";
+  public long receivedBytes;
+  public long servedBytes;
   private final BitSet wrong = new BitSet();
   private final SortedSet<Long> open = new TreeSet<>();
   private Audience audience;
@@ -61,7 +61,7 @@ public final class SwarmMember {
   private long tickAt;
 
   /** The behaviour of a node towards its peers. */
-  enum Conduct {
+  public enum Conduct {
     HONEST,
     SENDS_WRONG_BYTES,
     SILENT,
@@ -136,12 +136,12 @@ public final class SwarmMember {
     return this;
   }
 
-  boolean isFetching() {
+  public boolean isFetching() {
     return download != null;
   }
 
   /** Returns true if the node has been dead for at least this long. */
-  boolean isDeadFor(long nanos) {
+  public boolean isDeadFor(long nanos) {
     return !alive && time.nowNanos() - diedAt >= nanos;
   }
 
@@ -331,7 +331,7 @@ public final class SwarmMember {
     }
   }
 
-  static void require(boolean holds, String invariant) {
+  public static void require(boolean holds, String invariant) {
     if (!holds) {
       throw new IllegalStateException("violated: " + invariant);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Copies a file to many nodes with the state machines of {@code io.rhizome.store.swarm}, in virtual
- * time. Start reading at {@link io.rhizome.simulator.swarm.SwarmExperiment}.
+ * Drives the state machines of {@code io.rhizome.store.swarm}, in virtual time. Start reading at
+ * {@link io.rhizome.simulator.swarm.SwarmMember}.
  */
 @NullMarked
 package io.rhizome.simulator.swarm;

@@ -119,7 +119,7 @@ public record Figure(
   }
 
   /** Returns false for a failed gate, and for any figure that an aborted row has left unknown. */
-  boolean passes() {
+  public boolean passes() {
     return form == Form.SKIPPED
         || (!Double.isNaN(value)
             && (atMost == null || value <= atMost)

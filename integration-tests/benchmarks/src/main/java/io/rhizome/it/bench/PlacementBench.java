@@ -2,7 +2,7 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.simulator.placement.PlacementCatalogue;
+import io.rhizome.simulator.experiment.placement.PlacementCatalogue;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;

@@ -5,6 +5,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.ReportTable;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,8 +4,7 @@
  * table and writes its figures to a file. Full runs are published in {@code
  * integration-tests/results}.
  *
- * <p>Start reading at {@link io.rhizome.it.bench.Bench}. {@link io.rhizome.it.bench.Proxy} is the
- * baseline for a mesh hop.
+ * <p>Start reading at {@link io.rhizome.it.bench.Bench}.
  */
 @NullMarked
 package io.rhizome.it.bench;

@@ -15,6 +15,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.it.bench.hotpath.Echo;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -31,7 +32,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A fake holder of the echo model, with a plaintext port and a TLS port that uses its own key. */
-final class EchoServer implements AutoCloseable {
+public final class EchoServer implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
   private final Server plain;
@@ -39,7 +40,7 @@ final class EchoServer implements AutoCloseable {
   private final NodeId id;
   private volatile String suite = "none";
 
-  EchoServer() throws Exception {
+  public EchoServer() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     KeyPair keys = generator.generateKeyPair();
@@ -73,15 +74,15 @@ final class EchoServer implements AutoCloseable {
             builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
   }
 
-  NodeId id() {
+  public NodeId id() {
     return id;
   }
 
-  int plainPort() {
+  public int plainPort() {
     return plain.getPort();
   }
 
-  int tlsPort() {
+  public int tlsPort() {
     return tls.getPort();
   }
 
@@ -92,7 +93,7 @@ final class EchoServer implements AutoCloseable {
   }
 
   /** Returns the cipher suite of the last TLS call. */
-  String suite() {
+  public String suite() {
     return suite;
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

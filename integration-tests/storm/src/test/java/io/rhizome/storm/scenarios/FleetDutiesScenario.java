@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
-import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.store.state.Seal;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.storm.world.Program;

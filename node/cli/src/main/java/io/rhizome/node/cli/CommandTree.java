@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.cli.access.ConsoleCommand;
-import io.rhizome.node.cli.access.KeyCommand;
 import io.rhizome.node.cli.access.OperatorCommand;
 import io.rhizome.node.cli.access.ReplaceKeyCommand;
 import io.rhizome.node.cli.access.RetireCommand;
@@ -12,6 +10,8 @@ import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.SiteCommand;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
+import io.rhizome.node.cli.apikey.ConsoleCommand;
+import io.rhizome.node.cli.apikey.KeyCommand;
 import io.rhizome.node.cli.bundle.BundleCommand;
 import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.certificates.ReplaceAuthorityCommand;

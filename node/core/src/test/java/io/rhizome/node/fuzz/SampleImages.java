@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.fuzz;
 
+import io.rhizome.node.executor.image.ImageException;
 import io.rhizome.node.executor.steps.DecodedImages;
-import io.rhizome.node.executor.steps.ImageException;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.ProcessingStep;

@@ -25,7 +25,7 @@ public final class CatchUp {
   /**
    * Lets the next call choose a new target, because the replica was cut off for an unknown time.
    */
-  void restart() {
+  public void restart() {
     behind = false;
   }
 }

@@ -5,10 +5,10 @@ import io.rhizome.gossip.NodeId;
 import java.util.List;
 
 /** A follower's state on disk: the voters that it trusts, and its policy. Immutable. */
-record FollowerCopy(List<NodeId> voters, PolicyImage image) {
-  static final FollowerCopy EMPTY = new FollowerCopy(List.of(), PolicyImage.EMPTY);
+public record FollowerCopy(List<NodeId> voters, PolicyImage image) {
+  public static final FollowerCopy EMPTY = new FollowerCopy(List.of(), PolicyImage.EMPTY);
 
-  FollowerCopy {
+  public FollowerCopy {
     voters = List.copyOf(voters);
   }
 }

@@ -279,7 +279,7 @@ public final class PolicyCodec {
     return new PolicyImage(new PolicySnapshot(version, resources), records, origins).withBlanks();
   }
 
-  static byte[] encode(FollowerCopy copy) {
+  public static byte[] encode(FollowerCopy copy) {
     return written(
         out -> {
           if (copy.image().snapshot().isExcerpt()) {
@@ -294,7 +294,7 @@ public final class PolicyCodec {
   }
 
   /** Reads a copy. That of an excerpt may be followed by the records that were appended to it. */
-  static FollowerCopy followerCopy(byte[] encoded) {
+  public static FollowerCopy followerCopy(byte[] encoded) {
     return read(
         encoded,
         in -> {
@@ -321,7 +321,7 @@ public final class PolicyCodec {
   }
 
   /** Encodes the records after a version, to be appended to the copy of an excerpt. */
-  static byte[] encodeRecordsAfter(long version, PolicyImage image) {
+  public static byte[] encodeRecordsAfter(long version, PolicyImage image) {
     return written(
         out -> {
           for (PolicyRecord record : image.recordsWithoutBlanks()) {

@@ -28,7 +28,7 @@ public class PolicyException extends Exception {
   }
 
   /** Returns the message without the words that {@link #undecided} adds. */
-  String reason() {
+  public String reason() {
     return String.valueOf(getMessage()).replace(UNSURE, "");
   }
 

@@ -40,12 +40,12 @@ public record PolicyImage(
   }
 
   /** Returns whether release 0.4 stored this copy of a protected policy. */
-  boolean lacksOrigins() {
+  public boolean lacksOrigins() {
     return snapshot.isProtected() && origins.isEmpty();
   }
 
   /** Returns whether this is a later version, or another form of the same version. */
-  boolean replaces(PolicyImage other) {
+  public boolean replaces(PolicyImage other) {
     return snapshot.replaces(other.snapshot)
         || (snapshot.version() == other.snapshot.version()
             && other.lacksOrigins()

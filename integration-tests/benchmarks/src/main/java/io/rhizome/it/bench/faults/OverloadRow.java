@@ -2,10 +2,10 @@
 package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.ReportTable;
-import io.rhizome.it.bench.CpuTicks;
-import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.CpuTicks;
+import io.rhizome.it.bench.resources.JitActivity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

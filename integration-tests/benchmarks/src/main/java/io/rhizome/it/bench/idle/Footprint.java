@@ -2,8 +2,8 @@
 package io.rhizome.it.bench.idle;
 
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

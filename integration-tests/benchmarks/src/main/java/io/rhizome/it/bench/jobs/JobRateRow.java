@@ -2,9 +2,9 @@
 package io.rhizome.it.bench.jobs;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.JitActivity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

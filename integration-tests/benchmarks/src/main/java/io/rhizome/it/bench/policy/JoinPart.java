@@ -14,7 +14,7 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PinnedTls;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
-import io.rhizome.it.bench.JitActivity;
+import io.rhizome.it.bench.resources.JitActivity;
 import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.policy;
 
-import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Samples;
+import io.rhizome.it.bench.resources.JitActivity;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.v1.ProposeRequest;

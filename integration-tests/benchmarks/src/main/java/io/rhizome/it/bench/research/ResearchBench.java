@@ -13,7 +13,7 @@ import io.rhizome.it.wan.WanBed;
 import io.rhizome.simulator.cli.input.PlaceFile;
 import io.rhizome.simulator.cli.input.PlaceFile.Place;
 import io.rhizome.simulator.data.Position;
-import io.rhizome.simulator.plan.PlanGapExperiment;
+import io.rhizome.simulator.experiment.plan.PlanGapExperiment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PublicPortClient;
-import io.rhizome.it.bench.ProcessCounters;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;

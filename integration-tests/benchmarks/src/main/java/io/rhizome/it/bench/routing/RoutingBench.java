@@ -6,7 +6,7 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.SimulatedBenchmark;
-import io.rhizome.simulator.routing.RoutingCatalogue;
+import io.rhizome.simulator.experiment.routing.RoutingCatalogue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.ControlGroup;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ControlGroup;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,9 +2,9 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.bench.LoadClient;
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -3,11 +3,11 @@ package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.bench.ControlGroup;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ControlGroup;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

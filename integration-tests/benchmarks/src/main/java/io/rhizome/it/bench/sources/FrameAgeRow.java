@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.sources;
 
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.RtspCamera;
 import java.awt.image.BufferedImage;

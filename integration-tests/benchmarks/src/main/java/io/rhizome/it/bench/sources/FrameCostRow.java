@@ -3,9 +3,9 @@ package io.rhizome.it.bench.sources;
 
 import io.rhizome.it.Command;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.it.bench.wan.ThreeSites;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.RtspCamera;

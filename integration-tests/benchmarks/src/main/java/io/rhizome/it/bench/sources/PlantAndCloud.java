@@ -4,7 +4,7 @@ package io.rhizome.it.bench.sources;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.RealMesh;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.ProcessCounters;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.sources.RtspCamera;

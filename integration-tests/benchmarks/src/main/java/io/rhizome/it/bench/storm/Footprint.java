@@ -3,7 +3,7 @@ package io.rhizome.it.bench.storm;
 
 import io.rhizome.it.Command;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.bench.ProcessCounters;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import java.io.IOException;
 import java.util.List;
 

@@ -3,7 +3,7 @@ package io.rhizome.it.bench.swarm;
 
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
-import io.rhizome.simulator.swarm.SwarmExperiment;
+import io.rhizome.simulator.experiment.swarm.SwarmExperiment;
 import java.util.List;
 
 /** Runs the shipped state machines of a large swarm in virtual time. */

@@ -3,9 +3,9 @@ package io.rhizome.it.bench.telemetry;
 
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.bench.resources.ProcessCounters;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.jobs;
 
-import static io.rhizome.it.bench.ProcessCounters.niceness;
+import static io.rhizome.it.bench.resources.ProcessCounters.niceness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;

@@ -18,7 +18,7 @@ import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;

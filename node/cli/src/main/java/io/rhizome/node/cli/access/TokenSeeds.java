@@ -5,7 +5,7 @@ import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.core.discovery.OwnAddress;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayList;
 import java.util.Comparator;

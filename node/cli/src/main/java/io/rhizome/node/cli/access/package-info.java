@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands for API keys, join tokens, sites and the keys of members. They write resources
- * through {@code policy}. Start reading at {@link io.rhizome.node.cli.access.KeyCreateCommand}.
+ * The commands for join tokens, sites and the keys of members. They write resources through {@code
+ * policy}. Start reading at {@code TokenCreateCommand}.
  *
  * <p>A retirement: {@code RetireCommand} -> {@code Retirement} -> {@code NodeDrain}, {@code
  * StoreService} and {@code VoterPlanner}; {@code QueueRetirement} -> the node's {@code

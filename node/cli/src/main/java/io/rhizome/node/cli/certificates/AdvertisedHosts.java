@@ -3,7 +3,7 @@ package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.core.discovery.OwnAddress;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.v1.NodeInfo;

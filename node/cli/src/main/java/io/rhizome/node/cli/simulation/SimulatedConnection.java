@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.simulation;
 
-import io.rhizome.node.core.mesh.PathFault;
-import io.rhizome.node.core.mesh.PeerPath;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch;
+import io.rhizome.node.core.mesh.paths.PathFault;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import io.rhizome.simulator.mesh.NodePolicy;
 import java.time.Duration;
 import java.util.LinkedHashSet;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;

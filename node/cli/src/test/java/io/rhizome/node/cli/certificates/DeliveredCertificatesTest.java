@@ -10,7 +10,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;

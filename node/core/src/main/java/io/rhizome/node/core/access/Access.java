@@ -3,13 +3,13 @@ package io.rhizome.node.core.access;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.core.access.AccessException.Reason;
-import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.time.ExpiryClock;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Comparator;

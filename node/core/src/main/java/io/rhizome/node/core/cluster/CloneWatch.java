@@ -4,7 +4,7 @@ package io.rhizome.node.core.cluster;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;

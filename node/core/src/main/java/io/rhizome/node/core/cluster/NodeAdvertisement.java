@@ -14,7 +14,7 @@ import io.rhizome.node.base.storage.EncryptedDevices;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.core.resources.Places;
 import java.util.List;
 import java.util.SortedMap;

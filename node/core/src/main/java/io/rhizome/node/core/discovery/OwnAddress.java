@@ -5,7 +5,7 @@ import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PeriodicTask;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.members.Presence;
 import io.rhizome.node.core.members.Sighting;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

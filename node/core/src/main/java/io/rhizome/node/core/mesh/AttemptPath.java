@@ -2,6 +2,7 @@
 package io.rhizome.node.core.mesh;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +59,7 @@ public final class AttemptPath {
   }
 
   /** Records a path that broke under the attempt, or was silent when the attempt was given up. */
-  synchronized void onLost(PeerPath path) {
+  public synchronized void onLost(PeerPath path) {
     if (!lost.contains(path)) {
       lost.add(path);
     }
@@ -74,7 +75,7 @@ public final class AttemptPath {
   }
 
   /** True if an earlier attempt was lost on a link of this path. */
-  boolean avoids(PeerPath path) {
+  public boolean avoids(PeerPath path) {
     for (AttemptPath earlier = previous; earlier != null; earlier = earlier.previous) {
       if (earlier.wasLostOn(path)) {
         return true;

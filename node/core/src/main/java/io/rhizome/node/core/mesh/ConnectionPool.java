@@ -18,6 +18,7 @@ import io.rhizome.node.core.mesh.link.CallTimeouts;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

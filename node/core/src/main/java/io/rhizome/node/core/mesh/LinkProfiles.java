@@ -17,6 +17,7 @@ import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.link.SitePrices;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

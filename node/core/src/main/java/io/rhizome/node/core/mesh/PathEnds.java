@@ -4,6 +4,8 @@ package io.rhizome.node.core.mesh;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

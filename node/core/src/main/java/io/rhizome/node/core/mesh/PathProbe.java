@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.LinkProbeRequest;
 import io.rhizome.mesh.v1.LinkProbeServiceGrpc;
 import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
+import io.rhizome.node.core.mesh.paths.PathFault;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -15,6 +15,7 @@ import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -8,9 +8,9 @@
  * io.rhizome.node.core.mesh.MeshChannels} directly. {@link io.rhizome.node.core.mesh.relay.Relays}
  * explains how nodes behind a NAT or a broken link are reached.
  *
- * <p>{@link io.rhizome.node.core.mesh.PathTable} owns the paths to peers, and {@code PathDriver}
- * runs it. A call: {@code FailoverCall} -> {@code CallPaths} -> {@code PathRanking} -> {@code
- * ConnectionPool} -> {@code PeerConnection}.
+ * <p>{@link io.rhizome.node.core.mesh.paths.PathTable} owns the paths to peers, and {@code
+ * PathDriver} runs it. A call: {@code FailoverCall} -> {@code CallPaths} -> {@code PathRanking} ->
+ * {@code ConnectionPool} -> {@code PeerConnection}.
  *
  * <p>Each {@code Lane} has its own connections. Time-outs and intervals derive from the {@code
  * LinkProfile}.

@@ -15,6 +15,7 @@ import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -6,6 +6,7 @@ import io.netty.channel.EventLoop;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.features.engines.http.EngineHttp;
 import io.rhizome.text.Printable;
 import java.util.Map;
 import java.util.Optional;
@@ -16,11 +17,6 @@ import java.util.function.Consumer;
  * An attached Ollama, for the node's own calls of its management API. Thread-safe; does not block.
  */
 public final class AttachedOllama {
-  /**
-   * The namespace under which Ollama has a model while a copy arrives. The node offers no such
-   * model.
-   */
-  public static final String ARRIVING = "rhizome-arriving-";
 
   private final AttachedEngine engine;
   private final EngineHttp http;
@@ -49,11 +45,6 @@ public final class AttachedOllama {
     this.http = http;
     this.local = local;
     this.probe = probe;
-  }
-
-  /** Returns whether one of Ollama's names is that of a copy which has not arrived yet. */
-  public static boolean isArriving(String ownName) {
-    return ownName.startsWith("127.0.0.1:") && ownName.contains("/" + ARRIVING);
   }
 
   /** Returns whether Ollama runs on the node's machine. */

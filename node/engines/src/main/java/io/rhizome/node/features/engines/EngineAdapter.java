@@ -13,6 +13,7 @@ import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.features.engines.continuation.ContinuedCall;
 import io.rhizome.node.features.engines.continuation.ContinuingEngine;
+import io.rhizome.node.features.engines.probe.EngineKind;
 import io.rhizome.node.features.engines.tenants.StoredResponses;
 import io.rhizome.node.features.engines.translate.Dialect;
 import io.rhizome.node.features.engines.translate.Translator;

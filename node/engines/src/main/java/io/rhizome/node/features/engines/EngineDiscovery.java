@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import io.rhizome.node.features.engines.http.EngineAddress;
+import io.rhizome.node.features.engines.http.EngineHttp;
+import io.rhizome.node.features.engines.probe.EnginePage;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Function;

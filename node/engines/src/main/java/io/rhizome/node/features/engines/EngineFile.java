@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.features.engines.http.EngineAddress;
 import io.rhizome.store.NewerFormatException;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;

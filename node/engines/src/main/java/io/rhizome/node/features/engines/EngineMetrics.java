@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.rhizome.node.features.engines.probe.EngineState;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;

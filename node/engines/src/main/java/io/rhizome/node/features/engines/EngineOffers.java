@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.features.engines.queue.ProgressWatch;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.ForecastComparison;
 import java.util.ArrayList;

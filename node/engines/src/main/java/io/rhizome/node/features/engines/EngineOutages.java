@@ -5,6 +5,7 @@ import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.features.engines.probe.EngineState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

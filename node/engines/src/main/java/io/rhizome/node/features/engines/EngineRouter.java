@@ -13,6 +13,7 @@ import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.http.EngineHosts;
 import io.rhizome.node.features.engines.tenants.TenantIsolation;
 import io.rhizome.text.Excerpt;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines;
 
 import io.rhizome.node.base.config.EngineEntry;
 import io.rhizome.node.core.engines.ModelNaming;
+import io.rhizome.node.features.engines.http.EngineAddress;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.engines;
 
 import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.features.engines.probe.EngineState;
 import java.util.List;
 
 /**

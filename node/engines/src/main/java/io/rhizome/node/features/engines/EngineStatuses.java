@@ -2,6 +2,8 @@
 package io.rhizome.node.features.engines;
 
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.features.engines.probe.EngineReport;
+import io.rhizome.node.features.engines.probe.EngineState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

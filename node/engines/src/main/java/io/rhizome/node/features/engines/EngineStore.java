@@ -2,6 +2,8 @@
 package io.rhizome.node.features.engines;
 
 import io.rhizome.node.base.config.EngineEntry;
+import io.rhizome.node.features.engines.http.EngineAddress;
+import io.rhizome.node.features.engines.http.EngineHosts;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;

@@ -5,6 +5,8 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.features.engines.http.EngineAddress;
+import io.rhizome.node.features.engines.http.EngineHttp;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import java.util.Map;

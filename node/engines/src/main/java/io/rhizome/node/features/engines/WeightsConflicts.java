@@ -10,7 +10,7 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import io.rhizome.node.core.models.AbsentHolders;
 import java.util.ArrayList;
 import java.util.Collections;

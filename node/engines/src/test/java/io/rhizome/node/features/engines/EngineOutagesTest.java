@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.features.engines.EngineOutages.Fault;
+import io.rhizome.node.features.engines.probe.EngineState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.features.engines.probe.EnginePage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

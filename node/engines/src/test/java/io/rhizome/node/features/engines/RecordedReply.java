@@ -13,13 +13,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Records what an engine answers, as one line for each call. */
-final class RecordedReply implements EngineListener {
-  final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+public final class RecordedReply implements EngineListener {
+  public final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
   /** The threads on which chunks arrived. */
-  final Set<Thread> chunkThreads = ConcurrentHashMap.newKeySet();
+  public final Set<Thread> chunkThreads = ConcurrentHashMap.newKeySet();
 
-  volatile Map<String, String> headers = Map.of();
+  public volatile Map<String, String> headers = Map.of();
 
   @Override
   public void onHead(int status, Map<String, String> headers) {
@@ -44,7 +44,7 @@ final class RecordedReply implements EngineListener {
   }
 
   /** Waits for the next event. */
-  String next() throws InterruptedException {
+  public String next() throws InterruptedException {
     String event = events.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     return event == null ? "nothing came" : event;
   }

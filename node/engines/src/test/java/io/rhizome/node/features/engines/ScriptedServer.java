@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import io.rhizome.node.features.engines.http.EngineAddress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,11 +18,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /** An HTTP server on loopback whose every byte and connection a test decides on. */
-final class ScriptedServer implements AutoCloseable {
-  final BlockingQueue<String> requests = new LinkedBlockingQueue<>();
+public final class ScriptedServer implements AutoCloseable {
+  public final BlockingQueue<String> requests = new LinkedBlockingQueue<>();
 
   /** Ends when the client closes the connection of the latest request. */
-  final CompletableFuture<Void> clientLeft = new CompletableFuture<>();
+  public final CompletableFuture<Void> clientLeft = new CompletableFuture<>();
 
   private final ServerSocket socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -33,17 +34,17 @@ final class ScriptedServer implements AutoCloseable {
   private final CompletableFuture<Void> accepting;
 
   /** The answer to one request. */
-  interface Script {
+  public interface Script {
     /** Writes the answer; the connection is closed afterwards. */
     void answer(OutputStream out, ScriptedServer server) throws Exception;
   }
 
-  ScriptedServer(Script script) throws IOException {
+  public ScriptedServer(Script script) throws IOException {
     this.script = script;
     accepting = CompletableFuture.runAsync(this::accept, threads);
   }
 
-  EngineAddress address() {
+  public EngineAddress address() {
     return EngineAddress.parse("http://127.0.0.1:" + socket.getLocalPort());
   }
 
@@ -88,7 +89,7 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  static String readRequest(InputStream in) throws IOException {
+  public static String readRequest(InputStream in) throws IOException {
     StringBuilder text = new StringBuilder();
     while (text.indexOf("\r\n\r\n") < 0) {
       int next = in.read();
@@ -106,21 +107,21 @@ final class ScriptedServer implements AutoCloseable {
     return text.toString();
   }
 
-  static void write(OutputStream out, String text) throws IOException {
+  public static void write(OutputStream out, String text) throws IOException {
     out.write(text.getBytes(StandardCharsets.UTF_8));
     out.flush();
   }
 
   /** The head of an answer in chunks. */
-  static final String STREAM_HEAD =
+  public static final String STREAM_HEAD =
       "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n";
 
-  static String chunk(String text) {
+  public static String chunk(String text) {
     return Integer.toHexString(text.length()) + "\r\n" + text + "\r\n";
   }
 
   /** A whole answer. */
-  static String answer(String status, String body) {
+  public static String answer(String status, String body) {
     return "HTTP/1.1 %s\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
         .formatted(status, body.getBytes(StandardCharsets.UTF_8).length, body);
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.sound;
 
-import io.rhizome.node.executor.steps.Ffmpeg;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.Ffmpeg;
+import io.rhizome.node.executor.image.MediaFormat;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

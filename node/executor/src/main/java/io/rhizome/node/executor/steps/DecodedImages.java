@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.image.ImageSize;
 import java.nio.ByteBuffer;
 import java.util.List;
 

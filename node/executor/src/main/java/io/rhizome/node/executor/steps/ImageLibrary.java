@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.image.ImageSize;
+
 /**
  * The library whose rounding of sizes and crops a model's steps follow. A shift by one pixel can
  * change a score by a tenth.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.image.ImageSize;
+
 /**
  * Fits a whole image into a frame, keeps its aspect ratio, and centres it on gray.
  *

@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.image.EncodedImage;
+import io.rhizome.node.executor.image.ImageException;
+import io.rhizome.node.executor.image.ImageSize;
+import io.rhizome.node.executor.image.NeighbourResampling;
+import io.rhizome.node.executor.image.Pixels;
+import io.rhizome.node.executor.image.Resampling;
+import io.rhizome.node.executor.image.StreamedJpeg;
+import io.rhizome.node.executor.image.StripPixels;
+import io.rhizome.node.executor.image.YuvImage;
+import io.rhizome.node.executor.image.YuvPixels;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-import io.rhizome.node.executor.steps.Resampling.Filter;
+import io.rhizome.node.executor.image.ImageSize;
+import io.rhizome.node.executor.image.Resampling;
+import io.rhizome.node.executor.image.Resampling.Filter;
 import java.awt.Rectangle;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.rhizome.node.executor.steps.ImageSize;
+import io.rhizome.node.executor.image.ImageSize;
 import java.util.List;
 
 /** An object in an image. The edges of its box are fractions of the image's width and height. */

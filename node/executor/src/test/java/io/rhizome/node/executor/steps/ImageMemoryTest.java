@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.executor.Patience;
+import io.rhizome.node.executor.image.ImageException;
+import io.rhizome.node.executor.image.Images;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;

@@ -3,6 +3,8 @@ package io.rhizome.node.executor.steps;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.executor.image.ImageException;
+import io.rhizome.node.executor.image.Images;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;

@@ -3,6 +3,8 @@ package io.rhizome.node.executor.steps;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.executor.image.ImageSize;
+import io.rhizome.node.executor.image.Resampling;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

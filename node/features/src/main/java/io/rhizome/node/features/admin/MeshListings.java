@@ -13,7 +13,7 @@ import io.rhizome.node.core.members.RightsLabels;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
 import io.rhizome.node.core.mesh.MeshChannels;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import io.rhizome.node.request.serving.NodeLoad;
 import io.rhizome.node.request.serving.forward.GpuMessages;
 import io.rhizome.scheduler.Load;

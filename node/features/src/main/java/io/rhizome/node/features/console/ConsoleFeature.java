@@ -8,7 +8,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.keys.MeshAuthority;
-import io.rhizome.node.policy.ExpiryClock;
+import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;

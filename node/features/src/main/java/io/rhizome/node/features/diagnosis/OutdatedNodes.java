@@ -4,7 +4,7 @@ package io.rhizome.node.features.diagnosis;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.util.List;
 
 /** Reports the running members whose release is too old to work beside this one. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.drift;
 
-import io.rhizome.node.executor.steps.ImageTraits;
+import io.rhizome.node.executor.image.ImageTraits;
 import io.rhizome.node.features.drift.features.EngineFeatures;
 import io.rhizome.node.features.drift.features.TensorFeatures;
 import io.rhizome.node.protocol.MalformedException;

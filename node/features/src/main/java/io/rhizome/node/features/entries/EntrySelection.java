@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.v1.EntryNode;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -15,7 +15,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.util.NetUtil;
 import io.rhizome.node.base.runtime.EventLoops;
-import io.rhizome.node.features.engines.AttachedOllama;
+import io.rhizome.node.features.engines.probe.ArrivingCopies;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -56,7 +56,7 @@ final class LoopbackRegistry implements AutoCloseable {
   /** Starts the registry. Blocks until it listens. */
   LoopbackRegistry(OllamaManifest manifest, EventLoops loops) {
     this.manifest = manifest;
-    this.repository = AttachedOllama.ARRIVING + loops.runtime().newId() + "/model";
+    this.repository = ArrivingCopies.PREFIX + loops.runtime().newId() + "/model";
     server =
         Server.builder()
             .http(new InetSocketAddress(NetUtil.LOCALHOST4, 0))

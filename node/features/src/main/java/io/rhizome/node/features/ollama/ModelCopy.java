@@ -9,6 +9,7 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.engines.AttachedOllama;
+import io.rhizome.node.features.engines.probe.ArrivingCopies;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,7 +104,7 @@ final class ModelCopy {
   /** Also deletes the name of an earlier copy whose node crashed in its last moment. */
   private void deleteTemporaryNames() throws ModelException, InterruptedException {
     for (String listed : OllamaApi.await(api.names())) {
-      if (AttachedOllama.isArriving(listed)) {
+      if (ArrivingCopies.isArriving(listed)) {
         OllamaApi.await(api.delete(listed));
       }
     }

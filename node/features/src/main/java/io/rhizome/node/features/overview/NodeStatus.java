@@ -9,7 +9,7 @@ import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.members.KnownMembers;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.forward.GpuMessages;

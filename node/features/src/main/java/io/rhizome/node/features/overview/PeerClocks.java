@@ -4,7 +4,7 @@ package io.rhizome.node.features.overview;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.policy.ExpiryClock;
+import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import java.time.Duration;

@@ -15,8 +15,8 @@ import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.scheduler.placement.NodeReport;
-import io.rhizome.scheduler.placement.ReportTerm;
 import io.rhizome.scheduler.placement.Shards;
+import io.rhizome.scheduler.placement.protocol.ReportTerm;
 import java.util.concurrent.CompletableFuture;
 
 /** Answers the placement calls of other nodes. Does not block. */

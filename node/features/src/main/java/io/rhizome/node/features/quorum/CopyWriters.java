@@ -2,9 +2,9 @@
 package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -3,13 +3,13 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.SwitchingPolicyStore;
 import io.rhizome.node.policy.VotingPolicyStore;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
+import io.rhizome.node.policy.PolicySource;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;

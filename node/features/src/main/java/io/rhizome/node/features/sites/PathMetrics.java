@@ -13,7 +13,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.node.core.mesh.MeshChannels;
-import io.rhizome.node.core.mesh.PathFault;
+import io.rhizome.node.core.mesh.paths.PathFault;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

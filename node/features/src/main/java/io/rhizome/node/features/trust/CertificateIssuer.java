@@ -11,7 +11,7 @@ import io.rhizome.mesh.v1.CertifyRequest;
 import io.rhizome.mesh.v1.CertifyResponse;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.mesh.CallingPeer;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;

@@ -7,7 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.origins.SignedMesh;
 import io.rhizome.node.features.quorum.peers.PeerPolicy;
 import io.rhizome.node.policy.Epochs;
-import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;

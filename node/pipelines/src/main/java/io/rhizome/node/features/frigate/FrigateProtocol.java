@@ -4,7 +4,7 @@ package io.rhizome.node.features.frigate;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.node.executor.steps.JpegEncoder;
+import io.rhizome.node.executor.image.JpegEncoder;
 import io.rhizome.node.features.pipelines.steps.Finding;
 import io.rhizome.node.protocol.MalformedException;
 import java.awt.image.BufferedImage;

@@ -10,7 +10,7 @@ import io.rhizome.mesh.v1.PipelineFrame;
 import io.rhizome.node.base.text.MessageJson;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.Role;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.request.ports.rest.AdminCalls;
 import io.rhizome.node.request.ports.rest.RestGuard;
 import io.rhizome.node.request.ports.rest.RestRoutes;

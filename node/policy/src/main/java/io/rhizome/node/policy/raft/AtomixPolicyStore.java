@@ -8,13 +8,13 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.PolicySource.Voting;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.VotingPolicyStore;
+import io.rhizome.node.policy.PolicySource.Voting;
 import io.rhizome.node.policy.raft.Proposer.Outcome;
 import java.io.IOException;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
    * @param guard checks every proposal before it is replicated
    * @param scheduler the caller stops it after closing this store
    * @param nanoTime a clock that includes system sleep, such as {@link
-   *     io.rhizome.node.policy.ElapsedTime}
+   *     io.rhizome.node.policy.time.ElapsedTime}
    * @throws IOException if the directory cannot be used
    */
   public static AtomixPolicyStore start(

@@ -4,7 +4,7 @@ package io.rhizome.node.request.serving;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;

@@ -8,7 +8,7 @@ import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.mesh.AttemptPath;
-import io.rhizome.node.core.mesh.PathTable;
+import io.rhizome.node.core.mesh.paths.PathTable;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopMetadata;

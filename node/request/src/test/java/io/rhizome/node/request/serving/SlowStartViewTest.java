@@ -8,7 +8,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.node.core.mesh.PathTable;
+import io.rhizome.node.core.mesh.paths.PathTable;
 import io.rhizome.node.request.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;

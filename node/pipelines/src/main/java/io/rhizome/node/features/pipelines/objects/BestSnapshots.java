@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.objects;
 
-import io.rhizome.node.executor.steps.JpegEncoder;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.JpegEncoder;
+import io.rhizome.node.executor.image.YuvImage;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

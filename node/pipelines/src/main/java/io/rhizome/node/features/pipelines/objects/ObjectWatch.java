@@ -9,7 +9,7 @@ import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.core.resources.ObjectSpec;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.core.resources.Shape;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.features.pipelines.sources.Frame;
 import io.rhizome.node.features.pipelines.steps.Finding;
 import java.util.ArrayList;

@@ -3,10 +3,10 @@ package io.rhizome.node.features.pipelines.sinks;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.rhizome.node.executor.steps.ImageException;
-import io.rhizome.node.executor.steps.JpegEncoder;
-import io.rhizome.node.executor.steps.UprightImage;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.ImageException;
+import io.rhizome.node.executor.image.JpegEncoder;
+import io.rhizome.node.executor.image.UprightImage;
+import io.rhizome.node.executor.image.YuvImage;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sources;
 
-import io.rhizome.node.executor.steps.YuvColours;
+import io.rhizome.node.executor.image.YuvColours;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

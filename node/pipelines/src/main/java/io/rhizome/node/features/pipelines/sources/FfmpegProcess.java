@@ -2,7 +2,7 @@
 package io.rhizome.node.features.pipelines.sources;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.features.pipelines.sources.FfmpegLog.Header;
 import java.io.BufferedReader;
 import java.io.EOFException;

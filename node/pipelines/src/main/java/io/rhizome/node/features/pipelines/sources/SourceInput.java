@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.store.Digest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

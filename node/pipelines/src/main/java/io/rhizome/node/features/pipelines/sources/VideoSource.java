@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec.Video;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.features.pipelines.sources.FfmpegLog.Header;
 import java.io.IOException;
 import java.net.URI;

@@ -12,7 +12,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;

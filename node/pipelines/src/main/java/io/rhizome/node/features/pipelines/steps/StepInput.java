@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
-import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.Receipt;
-import io.rhizome.node.executor.steps.JpegEncoder;
+import io.rhizome.node.executor.image.JpegEncoder;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

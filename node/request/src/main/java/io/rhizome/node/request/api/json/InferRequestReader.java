@@ -14,7 +14,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

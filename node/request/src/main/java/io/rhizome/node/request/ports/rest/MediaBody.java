@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import io.rhizome.node.base.text.FormScanner;
-import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;

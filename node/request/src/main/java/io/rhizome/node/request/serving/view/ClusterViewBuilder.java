@@ -6,7 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.ways.Way;
-import io.rhizome.node.core.mesh.PathTable;
+import io.rhizome.node.core.mesh.paths.PathTable;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Holders;

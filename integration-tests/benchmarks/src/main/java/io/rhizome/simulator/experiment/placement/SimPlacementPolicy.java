@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.experiment.placement;
+
+import io.rhizome.scheduler.placement.PlacementPolicy;
+import io.rhizome.scheduler.placement.PlacementRule;
+import io.rhizome.scheduler.placement.Quota;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** The Placement documents of a simulated mesh. All nodes see a change at once. */
+final class SimPlacementPolicy implements PlacementPolicy {
+  /** The maximum number of resources in the policy store. Each admitted node counts as one. */
+  static final int MAX_RESOURCES = 10_000;
+
+  static final String ALL_MODELS = "*";
+  static final Predicate<Map<String, String>> ALL_NODES = labels -> true;
+
+  private final Map<String, PlacementRule> rules = new LinkedHashMap<>();
+  private int nodes;
+
+  void admitNode() {
+    nodes++;
+    checkLimit();
+  }
+
+  /** Applies a document for one model or for {@link #ALL_MODELS}. */
+  void apply(String model, int min, int max) {
+    rules.put(model, PlacementRule.of(new Quota(ALL_NODES, min, max)));
+    checkLimit();
+  }
+
+  @Override
+  public Optional<PlacementRule> rule(String model) {
+    return Optional.ofNullable(rules.getOrDefault(model, rules.get(ALL_MODELS)));
+  }
+
+  private void checkLimit() {
+    if (nodes + rules.size() > MAX_RESOURCES) {
+      throw new IllegalStateException("policy takes at most " + MAX_RESOURCES + " resources");
+    }
+  }
+}

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.image;
+
+import java.awt.Rectangle;
+import java.awt.Transparency;
+import java.awt.color.ColorSpace;
+import java.awt.image.BufferedImage;
+import java.awt.image.ComponentColorModel;
+import java.awt.image.ComponentSampleModel;
+import java.awt.image.DataBuffer;
+import java.awt.image.DataBufferByte;
+import java.awt.image.IndexColorModel;
+import java.awt.image.PixelInterleavedSampleModel;
+import java.awt.image.Raster;
+import java.awt.image.SampleModel;
+import java.awt.image.WritableRaster;
+import java.io.IOException;
+import java.util.Iterator;
+import javax.imageio.ImageIO;
+import javax.imageio.ImageReadParam;
+import javax.imageio.ImageReader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The upright pixels of a decoded file. Gamma and colour profiles are ignored, alpha is dropped,
+ * and 16-bit samples are truncated to 8. Not thread-safe.
+ */
+final class RasterPixels implements Pixels {
+  private static final String HEADLESS = "java.awt.headless";
+
+  static {
+    // ImageIO needs no display, and must not look for one.
+    if (System.getProperty(HEADLESS) == null) {
+      System.setProperty(HEADLESS, "true");
+    }
+  }
+
+  // Samples are read from the raster: BufferedImage.getRGB would convert gray by its gamma.
+  private final Raster raster;
+  private final int @Nullable [] palette;
+  private final @Nullable CmykColours inks;
+  private final Orientation orientation;
+  private final boolean rgb;
+  private final int shift;
+  private int @Nullable [] samples;
+
+  /** A decoder's result. If there is a palette, the samples are indexes into it. */
+  record Decoded(Raster raster, @Nullable IndexColorModel palette) {
+    static Decoded of(BufferedImage image) {
+      return new Decoded(
+          image.getRaster(),
+          image.getColorModel() instanceof IndexColorModel colours ? colours : null);
+    }
+  }
+
+  private RasterPixels(EncodedImage image, Decoded decoded, boolean rgb) throws ImageException {
+    this.raster = decoded.raster();
+    this.palette = decoded.palette() == null ? null : colours(decoded.palette());
+    this.inks = image.isCmyk() ? CmykColours.of(image) : null;
+    this.orientation = image.orientation();
+    this.rgb = rgb;
+    this.shift = raster.getDataBuffer().getDataType() == DataBuffer.TYPE_USHORT ? Byte.SIZE : 0;
+  }
+
+  /**
+   * Decodes an image.
+   *
+   * @param step the factor by which each side shrinks, from {@link EncodedImage#stepWithin}
+   * @param rgb whether three channels are wanted, or one
+   */
+  static Pixels decode(EncodedImage image, int step, boolean rgb) throws ImageException {
+    return decodeRegion(image, image.bounds(), step, rgb);
+  }
+
+  /** Decodes {@code count} rows of the upright image, from {@code top} on. */
+  static Pixels decodeRows(EncodedImage image, int top, int count, boolean rgb)
+      throws ImageException {
+    return decodeRegion(
+        image, image.orientation().savedRows(top, count, ImageSize.of(image)), 1, rgb);
+  }
+
+  private static Pixels decodeRegion(EncodedImage image, Rectangle region, int step, boolean rgb)
+      throws ImageException {
+    try {
+      Decoded decoded;
+      if (image.isWebp()) {
+        decoded = new Decoded(WebpPixels.decode(image, region, step), null);
+      } else if (image.coding() == EncodedImage.Coding.BMP) {
+        decoded = new Decoded(new BmpFile(image.file()).decode(region, step), null);
+      } else if (image.coding() == EncodedImage.Coding.GIF) {
+        decoded = new GifFile(image.file()).decode(region, step);
+      } else if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
+        decoded = new Decoded(ProgressiveJpeg.decode(image), null);
+      } else {
+        decoded = read(image, region, step, () -> {});
+      }
+      return new RasterPixels(image, decoded, rgb);
+    } catch (IOException | RuntimeException e) {
+      throw damaged(image, e);
+    }
+  }
+
+  /** Decodes a gray or colour JPEG into a raster of its size, which has the {@link #jpegLayout}. */
+  static void decodeInto(EncodedImage image, WritableRaster destination) throws ImageException {
+    try {
+      read(image, image.bounds(), 1, () -> {}, destination);
+    } catch (IOException | RuntimeException e) {
+      throw damaged(image, e);
+    }
+  }
+
+  /** The decoders also throw various runtime exceptions for malformed files. */
+  private static ImageException damaged(EncodedImage image, Exception cause) {
+    return new ImageException(
+        "a damaged %s: %s".formatted(image.format(), cause.getMessage()), cause);
+  }
+
+  /**
+   * Returns the layout of the decoder's own rows. By default, ImageIO would reorder each to BGR.
+   */
+  static SampleModel jpegLayout(int width, int height, int channels) {
+    int[] offsets = channels == 1 ? new int[] {0} : new int[] {0, 1, 2};
+    return new PixelInterleavedSampleModel(
+        DataBuffer.TYPE_BYTE, width, height, channels, width * channels, offsets);
+  }
+
+  private static BufferedImage asImage(WritableRaster raster) {
+    ColorSpace space =
+        ColorSpace.getInstance(raster.getNumBands() == 1 ? ColorSpace.CS_GRAY : ColorSpace.CS_sRGB);
+    var colours =
+        new ComponentColorModel(space, false, false, Transparency.OPAQUE, DataBuffer.TYPE_BYTE);
+    return new BufferedImage(colours, raster, false, null);
+  }
+
+  /** Reads every {@code step}th row and column of a region with ImageIO. */
+  static Decoded read(EncodedImage image, Rectangle region, int step, Runnable beforeRead)
+      throws IOException, ImageException {
+    WritableRaster destination = null;
+    if (image.isJpeg() && !image.isCmyk()) {
+      int width = EncodedImage.reduce(region.width, step);
+      int height = EncodedImage.reduce(region.height, step);
+      destination =
+          Raster.createWritableRaster(jpegLayout(width, height, image.pixelBytes()), null);
+    }
+    return read(image, region, step, beforeRead, destination);
+  }
+
+  private static Decoded read(
+      EncodedImage image,
+      Rectangle region,
+      int step,
+      Runnable beforeRead,
+      @Nullable WritableRaster destination)
+      throws IOException, ImageException {
+    Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
+    if (!readers.hasNext()) {
+      throw new IOException("this Java runtime has no reader for it (module java.desktop)");
+    }
+    ImageReader reader = readers.next();
+    Warning warning = new Warning();
+    try (var in = new BufferImageInputStream(image.stripped(), beforeRead)) {
+      reader.addIIOReadWarningListener((source, text) -> warning.text = text);
+      reader.setInput(in, true, true);
+      ImageReadParam sampling = reader.getDefaultReadParam();
+      sampling.setSourceSubsampling(step, step, 0, 0);
+      sampling.setSourceRegion(region.equals(image.bounds()) ? null : region);
+      sampling.setDestination(destination == null ? null : asImage(destination));
+      // Java 17 has no colour model for CMYK, so those samples are read as they are coded.
+      Decoded decoded =
+          image.isCmyk()
+              ? new Decoded(reader.readRaster(0, sampling), null)
+              : Decoded.of(reader.read(0, sampling));
+      if (warning.text != null) {
+        // After a warning such as a premature end, the reader invents the missing pixels.
+        throw new IOException(warning.text);
+      }
+      int type = decoded.raster().getDataBuffer().getDataType();
+      if (decoded.raster().getWidth() != EncodedImage.reduce(region.width, step)
+          || decoded.raster().getHeight() != EncodedImage.reduce(region.height, step)
+          || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
+        throw new ImageException("a %s that does not match its header".formatted(image.format()));
+      }
+      return decoded;
+    } finally {
+      reader.dispose();
+    }
+  }
+
+  private static final class Warning {
+    private @Nullable String text;
+  }
+
+  private static int[] colours(IndexColorModel model) {
+    int[] colours = new int[1 << Byte.SIZE];
+    model.getRGBs(colours);
+    return colours;
+  }
+
+  @Override
+  public int width() {
+    return orientation.swapsSides() ? raster.getHeight() : raster.getWidth();
+  }
+
+  @Override
+  public int height() {
+    return orientation.swapsSides() ? raster.getWidth() : raster.getHeight();
+  }
+
+  @Override
+  public int channels() {
+    return rgb ? 3 : 1;
+  }
+
+  @Override
+  public void readRow(int y, float[][] into) {
+    int bands = raster.getNumBands();
+    Rectangle line = orientation.savedRows(y, 1, new ImageSize(height(), width()));
+    if (rgb
+        && inks == null
+        && bands >= 3
+        && raster.getSampleModel() instanceof ComponentSampleModel layout
+        && raster.getDataBuffer() instanceof DataBufferByte bytes) {
+      readColours(layout, bytes, line, into);
+      return;
+    }
+    int[] row = raster.getPixels(line.x, line.y, line.width, line.height, samples);
+    samples = row;
+    if (inks != null) {
+      inks.convert(row);
+    }
+    int width = width();
+    boolean backwards = orientation.reversesColumns();
+    for (int x = 0; x < width; x++) {
+      int at = (backwards ? width - 1 - x : x) * bands;
+      int first = row[at];
+      if (palette != null) {
+        int colour = palette[first];
+        put(into, x, colour >> 16 & 0xff, colour >> 8 & 0xff, colour & 0xff);
+      } else if (bands < 3) {
+        int gray = first >> shift;
+        put(into, x, gray, gray, gray);
+      } else {
+        put(into, x, first >> shift, row[at + 1] >> shift, row[at + 2] >> shift);
+      }
+    }
+  }
+
+  /** Reads 8-bit colours without the raster's copy. */
+  private void readColours(
+      ComponentSampleModel layout, DataBufferByte bytes, Rectangle line, float[][] into) {
+    int width = width();
+    int distance = orientation.swapsSides() ? layout.getScanlineStride() : layout.getPixelStride();
+    int start = orientation.reversesColumns() ? (width - 1) * distance : 0;
+    int stride = orientation.reversesColumns() ? -distance : distance;
+    int[] banks = layout.getBankIndices();
+    for (int c = 0; c < 3; c++) {
+      byte[] data = bytes.getData(banks[c]);
+      float[] row = into[c];
+      int at =
+          start
+              + bytes.getOffsets()[banks[c]]
+              + layout.getOffset(
+                  line.x - raster.getSampleModelTranslateX(),
+                  line.y - raster.getSampleModelTranslateY(),
+                  c);
+      for (int x = 0; x < width; x++, at += stride) {
+        row[x] = data[at] & 0xff;
+      }
+    }
+  }
+
+  private void put(float[][] into, int x, int red, int green, int blue) {
+    if (rgb) {
+      into[0][x] = red;
+      into[1][x] = green;
+      into[2][x] = blue;
+    } else {
+      into[0][x] = luma(red, green, blue);
+    }
+  }
+
+  /** ITU-R BT.601 luma in 16-bit fixed point, rounded, as Pillow's convert("L") has it. */
+  static int luma(int red, int green, int blue) {
+    return (red * 19595 + green * 38470 + blue * 7471 + 0x8000) >> 16;
+  }
+}
