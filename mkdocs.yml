@@ -143,6 +143,8 @@ nav:
       - design/hops.md
       - design/routing.md
       - design/swarm.md
+      - design/placement.md
+      - design/reports.md
       - design/policy.md
       - design/exactness.md
       - design/threat-model.md
