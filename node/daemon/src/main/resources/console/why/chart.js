@@ -106,7 +106,7 @@ export function DecisionChart({ explanation, mesh }) {
             ${chosen && row(chosen)}${others.map(row)}
           </ol>
           <small class="muted">
-            “Run” is the figure that the router uses: the node's typical run time over all its models.
+            “Run” is the figure that the router uses: the expected run time of this request there.
           </small>
         `
       }
