@@ -57,7 +57,7 @@ final class WanJoinIT {
       assertThat(founder.tryToOperate("model", "show", "digits").exit()).isEqualTo(1);
       founder.operate("model", "unload", "digits", "--on", "node-2");
       assertThat(founder.operate("model", "load", "digits", "--on", "node-2").out())
-          .contains("ready: digits version 1 on tls://" + joined.host().address());
+          .contains("ready: digits version 1 on node-2");
       assertThat(founder.operate("policy", "status").out())
           .containsPattern("node-2 +\\w+ +follower")
           .doesNotContain("no answer");

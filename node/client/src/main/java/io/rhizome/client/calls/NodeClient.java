@@ -67,6 +67,7 @@ import io.rhizome.v1.UpgradeServiceGrpc;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -94,6 +95,7 @@ public final class NodeClient implements AutoCloseable {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   private final NodeAddress address;
+  private final String name;
   private final Credentials credentials;
 
   /** Null for a plain-text connection. */
@@ -106,6 +108,7 @@ public final class NodeClient implements AutoCloseable {
 
   public NodeClient(NodeAddress address, Credentials credentials) {
     this.address = address;
+    this.name = address.toString();
     this.credentials = credentials;
     Metadata headers = new Metadata();
     if (!credentials.apiKey().isEmpty()) {
@@ -130,6 +133,7 @@ public final class NodeClient implements AutoCloseable {
   private NodeClient(NodeClient entry, NodeInfo peer, boolean relayed) {
     NodeId id = NodeId.parse(peer.getNodeId());
     this.address = entry.address.forPeer(peer);
+    this.name = relayed ? peer.getLabelsOrDefault("name", id.shortName()) : address.toString();
     this.credentials = entry.credentials.expecting(id);
     this.trust = entry.trust;
     this.connection = entry.connection;
@@ -225,6 +229,11 @@ public final class NodeClient implements AutoCloseable {
               .formatted(address.endpoint(), credentials.known().authority(), address.endpoint()));
     }
     return tls;
+  }
+
+  /** Names the node in messages: by its address, unless the calls reach it through another node. */
+  public String name() {
+    return name;
   }
 
   public NodeAddress address() {
@@ -562,6 +571,10 @@ public final class NodeClient implements AutoCloseable {
         return status.withDescription(
             "%s closed the connection; if it speaks TLS, pass %s"
                 .formatted(address, address.endpoint()));
+      }
+      if (cause != null && Causes.find(cause, NoRouteToHostException.class) != null) {
+        return status.withDescription(
+            "cannot reach " + address + "; this machine has no route to that address");
       }
       if (status.getCode() == Status.Code.UNAVAILABLE && cause != null) {
         String reason =

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.engine;
 
 import io.grpc.StatusException;
-import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.ApiKeyFile;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -95,7 +94,7 @@ final class EngineAddCommand implements Callable<Integer> {
       if (engine.getOnlyCount() != only.size()) {
         throw new IOException(
             "%s runs a release without --only and now offers all models of %s; upgrade it and repeat this command, or detach the engine with `rhizome engine rm`"
-                .formatted(client.address(), engine.getUrl()));
+                .formatted(client.name(), engine.getUrl()));
       }
       // The node may have had the engine under another spelling of its address.
       List<String> urls = list(client, operator).stream().map(AttachedEngine::getUrl).toList();
@@ -105,7 +104,7 @@ final class EngineAddCommand implements Callable<Integer> {
                   earlier.getUrl().equals(engine.getUrl()) || !urls.contains(earlier.getUrl()))
           .flatMap(earlier -> dropped(earlier, engine).stream())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
-      spec.commandLine().getOut().println(describe(engine, client.address()));
+      spec.commandLine().getOut().println(describe(engine, client.name()));
       return 0;
     }
   }
@@ -135,7 +134,7 @@ final class EngineAddCommand implements Callable<Integer> {
   }
 
   /** The line for an engine that was just attached, which may still be loading its model. */
-  static String describe(AttachedEngine engine, NodeAddress node) {
+  static String describe(AttachedEngine engine, String node) {
     String kind = engine.getKind().isEmpty() ? "" : " (" + engine.getKind() + ")";
     String models =
         engine.getModelsList().stream()

@@ -38,7 +38,7 @@ final class EngineListCommand implements Callable<Integer> {
       if (engines.getEnginesCount() == 0) {
         out.println(
             "no engine is attached to %s; attach one: rhizome engine add URL; `rhizome model where MODEL` names other nodes, which --node lists"
-                .formatted(client.address()));
+                .formatted(client.name()));
         return 0;
       }
       Table table =

@@ -41,7 +41,7 @@ final class EnginePreferCommand implements Callable<Integer> {
           .println(
               "the engines of %s %s"
                   .formatted(
-                      client.address(),
+                      client.name(),
                       off ? "answer if they finish first" : "answer whenever they are free"));
       return 0;
     }

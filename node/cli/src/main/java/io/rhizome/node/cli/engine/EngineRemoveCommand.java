@@ -34,7 +34,7 @@ final class EngineRemoveCommand implements Callable<Integer> {
           client
               .engines(operator)
               .detachEngine(DetachEngineRequest.newBuilder().setUrl(url).build());
-      spec.commandLine().getOut().println("detached " + url + " from " + client.address());
+      spec.commandLine().getOut().println("detached " + url + " from " + client.name());
       return 0;
     }
   }

@@ -97,6 +97,6 @@ final class ModelGarbageCommand implements Callable<Integer> {
                 found.getFilesCount(),
                 oldVersions ? "other " : "",
                 bytes >> 10,
-                client.address()));
+                client.name()));
   }
 }

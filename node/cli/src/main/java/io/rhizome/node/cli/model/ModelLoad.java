@@ -70,7 +70,7 @@ record ModelLoad(CommandSpec spec, LoadModelRequest request, boolean json) {
     if (stage.equals("ready")) {
       String version =
           step.getManifestId().equals(NO_MANIFEST) ? "" : " version " + step.getVersion();
-      return "ready: " + request.getName() + version + " on " + client.address();
+      return "ready: " + request.getName() + version + " on " + client.name();
     }
     return stage;
   }

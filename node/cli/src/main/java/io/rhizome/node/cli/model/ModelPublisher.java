@@ -235,7 +235,7 @@ final class ModelPublisher {
                               pushed.getName(),
                               pushed.getVersion(),
                               Digest.parse(pushed.getManifestId()).shortName(),
-                              client.address()));
+                              client.name()));
           pushed.getWarningsList().forEach(text -> err.println(prefix + "warning: " + text));
           // Only a push to several nodes has a prefix.
           if (prefix.isEmpty()) {

@@ -53,7 +53,7 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
           int count = apply(client, key, model, version);
           spec.commandLine()
               .getOut()
-              .println(prefix + resultFormat.formatted(count, model, client.address()));
+              .println(prefix + resultFormat.formatted(count, model, client.name()));
           return 0;
         };
     return everywhere ? onHolders(err, action) : target.onEach(err, action);

@@ -55,7 +55,7 @@ public final class DrainCommand implements Callable<Integer> {
       throws StatusException, InterruptedException {
     if (undo) {
       client.placement(operator).drainNode(DrainNodeRequest.getDefaultInstance());
-      print.accept(client.address() + " takes copies again");
+      print.accept(client.name() + " takes copies again");
       return 0;
     }
     NodeDrain.Left left = new NodeDrain(client, operator, print).run(false, limit);
@@ -64,8 +64,8 @@ public final class DrainCommand implements Callable<Integer> {
     boolean empty = left.staying().isEmpty() && left.unmoved().isEmpty();
     print.accept(
         empty
-            ? "drained " + client.address()
-            : client.address() + " takes no new copies, but still serves some");
+            ? "drained " + client.name()
+            : client.name() + " takes no new copies, but still serves some");
     return empty ? 0 : ExitStatus.FAILED;
   }
 }

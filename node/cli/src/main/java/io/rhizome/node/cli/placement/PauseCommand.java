@@ -42,7 +42,7 @@ public class PauseCommand implements Callable<Integer> {
                           .setFreeMemory(paused())
                           .build());
           String done = paused() ? "paused " : "resumed ";
-          spec.commandLine().getOut().println(prefix + done + client.address());
+          spec.commandLine().getOut().println(prefix + done + client.name());
           return 0;
         });
   }

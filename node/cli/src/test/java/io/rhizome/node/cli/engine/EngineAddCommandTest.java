@@ -3,13 +3,12 @@ package io.rhizome.node.cli.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.AttachedModel;
 import org.junit.jupiter.api.Test;
 
 class EngineAddCommandTest {
-  private static final NodeAddress NODE = NodeAddress.parse("n:8001");
+  private static final String NODE = "n:8001";
   private static final AttachedEngine LOADING =
       AttachedEngine.newBuilder().setUrl("http://a:8080").setProblem("it is loading").build();
 
