@@ -33,6 +33,7 @@ import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import java.io.IOException;
+import java.net.NoRouteToHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,6 +130,7 @@ public final class JoinClient {
         "none of the token's seeds lets this node in: "
             + answers
             + "; this machine must reach the mesh port of one of them, directly or through the proxy that HTTPS_PROXY names"
+            + "; if it reaches only another node, run `rhizome token create` against that one"
             + tunnels
                 .failure()
                 .filter(why -> !answers.toString().contains(why))
@@ -145,7 +147,7 @@ public final class JoinClient {
     };
   }
 
-  private static String reason(StatusRuntimeException e) {
+  static String reason(StatusRuntimeException e) {
     if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
       return "no answer in time";
     }
@@ -153,8 +155,15 @@ public final class JoinClient {
     while (cause != null && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return cause == null || cause.getMessage() == null
-        ? String.valueOf(e.getStatus().getDescription())
+    if (cause == null) {
+      return String.valueOf(e.getStatus().getDescription());
+    }
+    // Netty gives these failures no message, and gRPC calls them all "io exception".
+    if (cause instanceof NoRouteToHostException) {
+      return "this machine has no route to that address";
+    }
+    return cause.getMessage() == null
+        ? "the connection failed (" + cause.getClass().getSimpleName() + ")"
         : cause.getMessage();
   }
 

@@ -24,6 +24,8 @@ import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.keys.Identity;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -85,5 +87,16 @@ final class JoinClientTest {
       received.add(request.toByteString());
       out.onError(Status.PERMISSION_DENIED.asRuntimeException());
     }
+  }
+
+  @Test
+  void namesAFailureThatHasNoMessage() {
+    Status failed = Status.UNAVAILABLE.withDescription("io exception");
+    assertThat(
+            JoinClient.reason(failed.withCause(new NoRouteToHostException()).asRuntimeException()))
+        .contains("no route");
+    assertThat(
+            JoinClient.reason(failed.withCause(new ClosedChannelException()).asRuntimeException()))
+        .contains("ClosedChannel");
   }
 }
