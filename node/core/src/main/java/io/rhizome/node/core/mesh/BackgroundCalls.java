@@ -60,14 +60,22 @@ final class BackgroundCalls {
     }
   }
 
-  /** Counts the calls that the mesh port serves. */
+  /**
+   * Counts the calls that the mesh port serves. A call through another site's relay has crossed the
+   * link to that site.
+   */
   record Inbound(LinkTraffic traffic) implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       Kind kind = Kind.of(call.getMethodDescriptor());
       LinkTraffic.Counters link =
-          kind == null ? null : traffic.to(PeerIdentity.of(call)).orElse(null);
+          kind == null
+              ? null
+              : PeerIdentity.relayOf(call)
+                  .flatMap(traffic::to)
+                  .or(() -> traffic.to(PeerIdentity.of(call)))
+                  .orElse(null);
       if (kind == null || link == null) {
         return next.startCall(call, headers);
       }

@@ -188,6 +188,12 @@ final class MeshConnections {
     lookup = next;
   }
 
+  /** Returns the relay that this node dialled for a connection, or null. */
+  @Nullable NodeId relayOf(@Nullable SocketAddress local, SocketAddress from) {
+    Connection connection = open.get(new Dialled(local, from));
+    return connection == null ? null : connection.relay;
+  }
+
   /** Records a connection's peer after the TLS handshake. */
   void identified(@Nullable SocketAddress local, SocketAddress from, NodeId peer) {
     Connection connection = open.getOrDefault(new Dialled(local, from), open.get(from));

@@ -9,12 +9,14 @@ import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.MeshTls;
 import java.net.SocketAddress;
+import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /** Reads the peer's id from the TLS session, once per connection. */
 public final class PeerIdentity extends ServerTransportFilter {
   private static final Attributes.Key<NodeId> PEER = Attributes.Key.create("rhizome-peer");
+  private static final Attributes.Key<NodeId> RELAY = Attributes.Key.create("rhizome-relay");
 
   private final MeshConnections connections;
 
@@ -31,6 +33,11 @@ public final class PeerIdentity extends ServerTransportFilter {
     return peer;
   }
 
+  /** Returns the last relay that a call has passed, if it has passed any. */
+  static Optional<NodeId> relayOf(ServerCall<?, ?> call) {
+    return Optional.ofNullable(call.getAttributes().get(RELAY));
+  }
+
   @Override
   public Attributes transportReady(Attributes transport) {
     SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
@@ -42,10 +49,13 @@ public final class PeerIdentity extends ServerTransportFilter {
     try {
       NodeId peer = MeshTls.peer(session);
       SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      Attributes.Builder identified = transport.toBuilder().set(PEER, peer);
       if (from != null) {
-        connections.identified(transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), from, peer);
+        SocketAddress local = transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
+        connections.identified(local, from, peer);
+        identified.set(RELAY, connections.relayOf(local, from));
       }
-      return transport.toBuilder().set(PEER, peer).build();
+      return identified.build();
     } catch (SSLPeerUnverifiedException e) {
       throw Status.UNAUTHENTICATED
           .withDescription("the peer showed no certificate")
