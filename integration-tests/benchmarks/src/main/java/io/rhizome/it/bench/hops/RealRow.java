@@ -42,7 +42,7 @@ record RealRow(String name, int nodes, String description, Trial trial) implemen
           """
      Six nodes, each joined through its neighbour, with no IP route to any other. Four clients send
      1 KB from end to end. ratio: the median time / the sum of the links' round trips, after a
-     warm-up whose failures count too.
+     warm-up whose failures count too. one_link_p50_ms: the median to the neighbour, without a relay.
      """,
           RealRow::crossLine);
   static final RealRow COPIES =
@@ -111,8 +111,10 @@ record RealRow(String name, int nodes, String description, Trial trial) implemen
     Callable<String> client = line.clientOf(nodes);
     Readings warmUp = send(client, scale.of(600, 200)).finish();
     Readings readings = send(client, scale.of(400, 100)).finish();
+    Readings oneLink = send(line.clientOf(2), scale.of(200, 50)).finish();
     return readings
-        .with("failed", warmUp.of("failed") + readings.of("failed"))
+        .with("failed", warmUp.of("failed") + readings.of("failed") + oneLink.of("failed"))
+        .with("one_link_p50_ms", oneLink.of("p50_ms"))
         .with("ratio", readings.of("p50_ms") / ((nodes - 1) * HopsBench.LINK_RTT_MILLIS));
   }
 
@@ -164,6 +166,9 @@ record RealRow(String name, int nodes, String description, Trial trial) implemen
       ThreeSites.require("the first answer", () -> !answers.isEmpty());
       line.cables().get(1).cut();
       after = load.finish();
+    }
+    if (after.of("p50_ms") < 4 * HopsBench.LINK_RTT_MILLIS) {
+      throw new IllegalStateException("the cut did not move the requests to the way of four links");
     }
     answers.add(System.nanoTime());
     long[] ends = answers.stream().mapToLong(Long::longValue).sorted().toArray();

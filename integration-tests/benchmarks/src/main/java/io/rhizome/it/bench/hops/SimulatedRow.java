@@ -12,13 +12,14 @@ import java.util.List;
 /** A row that runs one scenario on a graph, in the simulator. */
 record SimulatedRow(String name, String description, Scenario scenario)
     implements MeshRow<SimulatedRow.Simulator> {
-  /** Six sites, of which only the first has users. */
+  /** Six sites with the bandwidth of {@link Line#LINK}, of which only the first has users. */
   private static final String SIX =
       """
       kind: mesh
       duration: 40s
       graph: {shape: %s, sites: 6}
       latencies: {rtt: %dms, jitter: 0}
+      tiers: {edge: {bandwidth: 20Mbit}}
       sites: [{name: s2, users: 0}, {name: s3, users: 0}, {name: s4, users: 0}, {name: s5, users: 0}, {name: s6, users: 0}]
       models: [{name: m, holders: %s, service: 1ms, constant: true, request: 1KB}]
       workload: {rate: 50, warmUp: 10s}
