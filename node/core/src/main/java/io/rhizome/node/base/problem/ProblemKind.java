@@ -78,7 +78,7 @@ public enum ProblemKind {
       "for 30 s, a node has reached another only through relays although they had a link, or on connections that the other opens"),
   WAY_ENDS(
       Severity.WARNING,
-      "for 30 s, no permitted [path](paths.md#where-a-path-ends) of up to eight links has led to a member"),
+      "for 30 s, no permitted [path](paths.md#where-a-path-ends) of up to eight links has led to a member; critical at once if members are away together with their relay"),
   LINK_BLOCKED(
       Severity.WARNING,
       "a node has answered gossip for 30 s, while no path has carried a call to it"),

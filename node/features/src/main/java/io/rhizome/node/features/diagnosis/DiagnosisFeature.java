@@ -96,7 +96,9 @@ public final class DiagnosisFeature implements Feature {
 
   private ListProblemsResponse listWith(ReportAnswer answer) {
     ListProblemsResponse.Builder list = ListProblemsResponse.newBuilder();
-    inMesh(answer).forEach(problem -> list.addProblems(problem.toMessage()));
+    presence()
+        .blameRelays(inMesh(answer), sites.lostRelays())
+        .forEach(problem -> list.addProblems(problem.toMessage()));
     answer.getMissingList().stream()
         .map(DiagnosisFeature::describe)
         .distinct()

@@ -4,6 +4,7 @@ package io.rhizome.node.features.diagnosis;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Observation.Source;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.v1.EndedProblem;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
@@ -20,10 +21,11 @@ import java.util.stream.Stream;
 
 /** Takes the problems of other nodes out of reports, and merges them with a node's own. */
 public final class ReportedProblems {
-  /** The most severe first. */
+  /** The most severe first. The end of a way precedes the problems that it causes. */
   static final Comparator<Problem> ORDER =
       Comparator.comparing(Problem::severity)
           .reversed()
+          .thenComparing(problem -> !problem.is(ProblemKind.WAY_ENDS))
           .thenComparing(Problem::kind)
           .thenComparing(Problem::site)
           .thenComparing(Problem::subject);

@@ -3,11 +3,14 @@ package io.rhizome.node.features.diagnosis;
 
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.text.Names;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -92,19 +95,76 @@ public final class SitePresence {
       }
     }
     if (!isMinority()) {
-      for (String site : absent) {
-        List<String> away =
-            owners.nodesAt(site).stream().map(ReportingNode::name).sorted().toList();
-        problems.add(
-            ProblemKind.SITE_ABSENT.of(
-                site,
-                site,
-                "no node of site %s is in reach: %s".formatted(site, names(away.stream())),
-                "check the site's link and power; if it is gone for good, retire each of its nodes, as in `rhizome node retire %s`"
-                    .formatted(away.get(0))));
-      }
+      absent.forEach(site -> problems.add(describeAbsent(site)));
     }
     return problems;
+  }
+
+  private List<String> nodesAt(String site) {
+    return owners.nodesAt(site).stream().map(ReportingNode::name).sorted().toList();
+  }
+
+  private Problem describeAbsent(String site) {
+    List<String> away = nodesAt(site);
+    return ProblemKind.SITE_ABSENT.of(
+        site,
+        site,
+        "no node of site %s is in reach: %s".formatted(site, names(away.stream())),
+        "check the site's link and power; if it is gone for good, retire each of its nodes, as in `rhizome node retire %s`"
+            .formatted(away.get(0)));
+  }
+
+  /**
+   * Rewrites a list for operators if lost relays explain absences. The sites behind them may be
+   * well, and this side's own link need not be at fault.
+   *
+   * @param lostRelays the name of the relay for the name of each node behind one
+   */
+  List<Problem> blameRelays(List<Problem> problems, Map<String, String> lostRelays) {
+    Map<String, Problem> byRelay = new HashMap<>();
+    problems.stream()
+        .filter(
+            problem ->
+                problem.is(ProblemKind.WAY_ENDS) && lostRelays.containsValue(problem.subject()))
+        .forEach(problem -> byRelay.put(problem.subject(), problem));
+    if (byRelay.isEmpty()) {
+      return problems;
+    }
+    List<Problem> listed = new ArrayList<>(problems);
+    if (absent.stream()
+        .flatMap(site -> nodesAt(site).stream())
+        .allMatch(node -> byRelay.containsKey(lostRelays.getOrDefault(node, node)))) {
+      listed.removeIf(problem -> problem.is(ProblemKind.SITE_CUT_OFF));
+      absent.forEach(site -> listed.add(describeAbsent(site)));
+    }
+    listed.replaceAll(
+        problem -> {
+          List<String> away = absentNodesOf(problem);
+          Problem cause =
+              !away.isEmpty() && lostRelays.keySet().containsAll(away)
+                  ? byRelay.get(lostRelays.get(away.get(0)))
+                  : null;
+          return cause == null ? problem : asEffectOf(cause, problem);
+        });
+    return ReportedProblems.merge(listed, List.of(), this);
+  }
+
+  private List<String> absentNodesOf(Problem problem) {
+    if (problem.is(ProblemKind.SITE_ABSENT)) {
+      return nodesAt(problem.site());
+    }
+    return problem.is(ProblemKind.NODE_ABSENT) ? List.of(problem.subject()) : List.of();
+  }
+
+  private static Problem asEffectOf(Problem cause, Problem absence) {
+    return new Problem(
+        absence.kind(),
+        absence.subject(),
+        absence.site(),
+        Severity.WARNING,
+        absence.summary() + "; it lies behind node " + cause.subject(),
+        cause.remedy(),
+        0);
   }
 
   private static String names(Stream<String> names) {

@@ -11,6 +11,7 @@ import io.rhizome.gossip.swim.ways.LinkList;
 import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.core.mesh.paths.PathReport;
 import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,7 +123,7 @@ final class WayEnds {
         last,
         gap,
         "does not answer it",
-        "start node " + PeerPaths.nameOf(view, gap) + ", or repair the link between the two");
+        "start node " + PeerPaths.nameOf(view, gap) + ", or repair the link that leads to it");
   }
 
   private @Nullable End findObstacle(MembershipView view, LinkGraph graph, Member member, Way way) {
@@ -131,7 +133,7 @@ final class WayEnds {
           way,
           way.nodes().get(Way.MAX_LINKS),
           "is more than " + Way.MAX_LINKS + " links away",
-          "add a link that shortens the way");
+          "add a link that shortens the path");
     }
     // A member is of use if a request for one of its models can reach it.
     End end = null;
@@ -167,7 +169,7 @@ final class WayEnds {
     NodeId last = index == 0 ? view.self() : way.nodes().get(index - 1);
     return new End(
         next,
-        "the way ends at node %s, because node %s %s"
+        "the path ends at node %s, because node %s %s"
             .formatted(PeerPaths.nameOf(view, last), PeerPaths.nameOf(view, next), fault),
         remedy);
   }
@@ -191,7 +193,8 @@ final class WayEnds {
     SortedMap<NodeId, List<NodeId>> behind = new TreeMap<>();
     ends.forEach(
         (id, end) -> {
-          if (nowNanos - sinceNanos.getOrDefault(id, nowNanos) >= LASTING_NANOS
+          if ((nowNanos - sinceNanos.getOrDefault(id, nowNanos) >= LASTING_NANOS
+                  || isBehindLostRelay(view, id))
               && isAdmitted.test(id)) {
             behind.computeIfAbsent(end.next(), first -> new ArrayList<>()).add(id);
           }
@@ -202,18 +205,45 @@ final class WayEnds {
         .toList();
   }
 
+  /** True if a member is away together with the relay before which its way ends. */
+  private boolean isBehindLostRelay(MembershipView view, NodeId id) {
+    End end = ends.get(id);
+    return end != null
+        && !end.next().equals(id)
+        && Stream.of(id, end.next())
+            .noneMatch(
+                node -> view.member(node).filter(member -> member.status().usable()).isPresent());
+  }
+
+  /** See {@link SitesFeature#lostRelays}. */
+  synchronized Map<String, String> lostRelays(MembershipView view) {
+    Map<String, String> relays = new HashMap<>();
+    ends.forEach(
+        (id, end) -> {
+          if (isBehindLostRelay(view, id)) {
+            relays.put(PeerPaths.nameOf(view, id), PeerPaths.nameOf(view, end.next()));
+          }
+        });
+    return relays;
+  }
+
   private Problem describe(MembershipView view, List<NodeId> members) {
     End end = Objects.requireNonNull(ends.get(members.get(0)));
     String others = members.size() == 1 ? "" : " and " + (members.size() - 1) + " more";
-    return ProblemKind.WAY_ENDS.of(
-        PeerPaths.nameOf(view, end.next()),
-        view.member(end.next()).map(PeerPaths::siteOf).orElse(""),
-        "node %s has no way to node %s%s: %s"
-            .formatted(
-                PeerPaths.nameOf(view, view.self()),
-                PeerPaths.nameOf(view, members.get(0)),
-                others,
-                end.reason()),
-        end.remedy());
+    return ProblemKind.WAY_ENDS
+        .of(
+            PeerPaths.nameOf(view, end.next()),
+            view.member(end.next()).map(PeerPaths::siteOf).orElse(""),
+            "node %s has no path to node %s%s: %s"
+                .formatted(
+                    PeerPaths.nameOf(view, view.self()),
+                    PeerPaths.nameOf(view, members.get(0)),
+                    others,
+                    end.reason()),
+            end.remedy())
+        .withSeverity(
+            members.stream().anyMatch(id -> isBehindLostRelay(view, id))
+                ? Severity.CRITICAL
+                : Severity.WARNING);
   }
 }

@@ -15,6 +15,8 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.ways.LinkGraph;
 import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.core.mesh.paths.PathReport;
 import io.rhizome.node.core.mesh.paths.PeerPath;
 import java.util.HashSet;
@@ -73,7 +75,7 @@ class WayEndsTest {
     assertThat(review(line(11)))
         .containsOnlyKeys(id(10), id(11))
         .containsEntry(
-            id(11), "the way ends at node n9, because node n10 is more than 8 links away");
+            id(11), "the path ends at node n9, because node n10 is more than 8 links away");
   }
 
   @Test
@@ -81,9 +83,16 @@ class WayEndsTest {
     Member[] line = line(5);
     review(line);
     line[3] = with(line[3], Member.Status.DEAD, Reachability.NONE);
-    line[4] = with(line[4], Member.Status.DEAD, Reachability.NONE);
+    line[4] = with(line[4], Member.Status.SUSPECT, Reachability.NONE);
     review(line);
     assertThat(ends.problems(LASTING_NANOS - 1, view(line), node -> true)).isEmpty();
+
+    line[4] = with(line[4], Member.Status.DEAD, Reachability.NONE);
+    review(line);
+    assertThat(ends.lostRelays(view(line))).isEqualTo(Map.of("n5", "n4"));
+    assertThat(ends.problems(0, view(line), node -> true))
+        .extracting(Problem::severity)
+        .containsExactly(Severity.CRITICAL);
     assertThat(ends.problems(LASTING_NANOS, view(line), node -> false)).isEmpty();
     assertThat(ends.problems(LASTING_NANOS, view(line), node -> true))
         .singleElement()
@@ -91,7 +100,7 @@ class WayEndsTest {
             problem ->
                 assertThat(problem.summary())
                     .endsWith(
-                        "and 1 more: the way ends at node n3, because node n4 does not answer it"));
+                        "and 1 more: the path ends at node n3, because node n4 does not answer it"));
     assertThat(review(line(5))).isEmpty();
   }
 
@@ -102,7 +111,7 @@ class WayEndsTest {
         .isEqualTo(
             Map.of(
                 id(4),
-                "the way ends at node n2, because node n3 may not pass model 'm': wrong zone"));
+                "the path ends at node n2, because node n3 may not pass model 'm': wrong zone"));
     assertThat(
             review(
                 node(1, 2),
