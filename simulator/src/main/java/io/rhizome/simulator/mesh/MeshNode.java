@@ -112,7 +112,7 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
 
   private void tick() {
     if (isRunning()) {
-      policy.avoid(run.avoidedLinks(machine.site()));
+      policy.avoid(run.avoidedLinks(machine.site()), run.closedLinks());
       domains.forEach((model, domain) -> domain.tick(model));
       run.simulation.after(TICK, this::tick);
     }

@@ -71,6 +71,8 @@ public final class MeshRun {
   private int ended;
   private int starts;
   private double computeCost;
+  private Map<String, Map<String, LinkState>> closedLinks = new TreeMap<>();
+  private long closedSecond = -1;
 
   private MeshRun(
       MeshWorld world, long seed, MeshChoices choices, @Nullable NextHopSource nextHops) {
@@ -334,6 +336,18 @@ public final class MeshRun {
   Map<String, LinkState> avoidedLinks(Location site) {
     SimulatedPolicy policy = world.inputs().policy();
     return policy.avoidedLinks(site.name(), timeOfDay(), to -> links.exchangedBytes(site, to));
+  }
+
+  /** Returns the avoided links of the sites that have any. All nodes share each second's result. */
+  Map<String, Map<String, LinkState>> closedLinks() {
+    long second = Duration.ofNanos(simulation.nowNanos()).toSeconds();
+    if (second != closedSecond) {
+      closedSecond = second;
+      closedLinks = new TreeMap<>();
+      world.layout().sites().forEach(site -> closedLinks.put(site.name(), avoidedLinks(site)));
+      closedLinks.values().removeIf(Map::isEmpty);
+    }
+    return closedLinks;
   }
 
   /** Returns true if the link is priced, capped or thin. */

@@ -56,6 +56,6 @@ public interface NodePolicy extends PlacementPolicy {
   /** Returns the place of a member. */
   Place place(Member member);
 
-  /** Sets the links of the node's site that requests avoid. */
-  void avoid(Map<String, LinkState> links);
+  /** Sets the links that requests avoid: those of the node's site, and those of each site. */
+  void avoid(Map<String, LinkState> links, Map<String, Map<String, LinkState>> bySite);
 }

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,11 @@ public final class LinkGraph {
   /** Exceeds the delay of any way, so the way with the fewest metered links wins. */
   static final long METERED_NANOS = 100_000_000_000L;
 
+  /** Exceeds the cost of any open way, so a closed link is the last resort. */
+  private static final long CLOSED_NANOS = 10 * METERED_NANOS;
+
   /** Exceeds the cost of any way, so the way that shares least with failed ones wins. */
-  private static final long FAILED_NANOS = 10 * METERED_NANOS;
+  static final long FAILED_NANOS = 10 * CLOSED_NANOS;
 
   /** Stands for the work of a relay. Of two equally fast ways, the shorter one wins. */
   private static final long LINK_NANOS = 1_000_000;
@@ -38,9 +42,13 @@ public final class LinkGraph {
   private final List<LinkList> lists;
   private final List<List<Edge>> edges = new ArrayList<>();
 
-  private record Edge(int to, long delayNanos, boolean metered) {
-    long costNanos() {
-      return delayNanos + LINK_NANOS + (metered ? METERED_NANOS : 0);
+  private record Edge(int to, long delayNanos, long costNanos) {}
+
+  /** A cost for each link and relay of a way, because its fault does not show who caused it. */
+  record Penalty(Way way, long nanosEach) {
+    /** Returns the penalty whose parts add up to a time. */
+    static Penalty spread(Way way, long nanos) {
+      return new Penalty(way, nanos / (2L * way.relays().size() + 1));
     }
   }
 
@@ -48,39 +56,49 @@ public final class LinkGraph {
   private record Step(int node, long costNanos, long delayNanos, @Nullable Step before) {}
 
   public LinkGraph(SortedMap<NodeId, LinkList> announced) {
+    this(announced, (one, other) -> false);
+  }
+
+  private LinkGraph(SortedMap<NodeId, LinkList> announced, BiPredicate<NodeId, NodeId> isClosed) {
     ids = List.copyOf(announced.keySet());
     lists = List.copyOf(announced.values());
     keys = ids.stream().mapToLong(LinkList::keyOf).toArray();
     ids.forEach(id -> edges.add(new ArrayList<>()));
     for (int from = 0; from < keys.length; from++) {
       for (LinkList.Link link : lists.get(from).links()) {
-        addEdge(from, link);
+        addEdge(from, link, isClosed);
       }
     }
   }
 
-  private void addEdge(int from, LinkList.Link link) {
+  private void addEdge(int from, LinkList.Link link, BiPredicate<NodeId, NodeId> isClosed) {
     int to = Arrays.binarySearch(keys, link.key());
     if (to < 0 || to == from) {
       return;
     }
     LinkList.Link back = lists.get(to).find(keys[from]);
-    if (back != null) {
-      edges
-          .get(from)
-          .add(
-              new Edge(
-                  to,
-                  Math.max(link.delayNanos(), back.delayNanos()),
-                  link.metered() || back.metered()));
-    } else if (lists.get(to).partial()) {
-      edges.get(from).add(new Edge(to, link.delayNanos(), link.metered()));
-      edges.get(to).add(new Edge(from, link.delayNanos(), link.metered()));
+    if (back == null && !lists.get(to).partial()) {
+      return;
+    }
+    long delayNanos = Math.max(link.delayNanos(), back == null ? 0 : back.delayNanos());
+    boolean metered = link.metered() || (back != null && back.metered());
+    long costNanos =
+        delayNanos
+            + LINK_NANOS
+            + (metered ? METERED_NANOS : 0)
+            + (isClosed.test(ids.get(from), ids.get(to)) ? CLOSED_NANOS : 0);
+    edges.get(from).add(new Edge(to, delayNanos, costNanos));
+    if (back == null) {
+      edges.get(to).add(new Edge(from, delayNanos, costNanos));
     }
   }
 
   /** Reads the lists in a view. {@link WayChoice#graph} keeps the result until they change. */
   public static LinkGraph of(MembershipView view) {
+    return of(view, (one, other) -> false);
+  }
+
+  static LinkGraph of(MembershipView view, BiPredicate<Member, Member> isClosed) {
     SortedMap<NodeId, LinkList> lists = new TreeMap<>();
     for (Member member : view.members().values()) {
       LinkList list = LinkList.decode(labelOf(member));
@@ -88,7 +106,10 @@ public final class LinkGraph {
         lists.put(member.id(), list);
       }
     }
-    return new LinkGraph(lists);
+    return new LinkGraph(
+        lists,
+        (one, other) ->
+            isClosed.test(view.member(one).orElseThrow(), view.member(other).orElseThrow()));
   }
 
   static @Nullable String labelOf(Member member) {
@@ -151,9 +172,10 @@ public final class LinkGraph {
     return new Tree(from, Way.MAX_LINKS, mayRelay, List.of(), null).wayTo(to);
   }
 
-  /** Returns the best permitted way that has a relay, and shares least with the failed ways. */
-  @Nullable Way bestAround(NodeId from, NodeId to, Predicate<NodeId> mayRelay, List<Way> failed) {
-    return new Tree(from, Way.MAX_LINKS, mayRelay, failed, to).wayTo(to);
+  /** Returns the best permitted way that has a relay, with these penalties. */
+  @Nullable Way bestAround(
+      NodeId from, NodeId to, Predicate<NodeId> mayRelay, List<Penalty> penalties) {
+    return new Tree(from, Way.MAX_LINKS, mayRelay, penalties, to).wayTo(to);
   }
 
   /** Returns the best ways from one member to all others. */
@@ -162,7 +184,7 @@ public final class LinkGraph {
   }
 
   /** Returns the cost by which ways are compared, or {@link #NO_WAY}. */
-  long costNanos(NodeId from, Way way, List<Way> failed) {
+  long costNanos(NodeId from, Way way, List<Penalty> penalties) {
     long nanos = 0;
     NodeId at = from;
     for (NodeId next : way.nodes()) {
@@ -170,23 +192,23 @@ public final class LinkGraph {
       if (edge == null) {
         return NO_WAY;
       }
-      nanos += edge.costNanos() + penaltyNanos(from, at, next, failed);
+      nanos += edge.costNanos() + penaltyNanos(from, at, next, penalties);
       at = next;
     }
     return nanos;
   }
 
-  /** A failure does not show who caused it, so it counts against each link and relay of its way. */
-  private static long penaltyNanos(NodeId start, NodeId from, NodeId to, List<Way> failed) {
-    int count = 0;
-    for (Way way : failed) {
+  private static long penaltyNanos(NodeId start, NodeId from, NodeId to, List<Penalty> penalties) {
+    long nanos = 0;
+    for (Penalty penalty : penalties) {
+      Way way = penalty.way();
       int index = way.relays().indexOf(from);
       if (index >= 0 || from.equals(start)) {
         NodeId next = index + 1 < way.relays().size() ? way.relays().get(index + 1) : way.peer();
-        count += (index >= 0 ? 1 : 0) + (next.equals(to) ? 1 : 0);
+        nanos += ((index >= 0 ? 1 : 0) + (next.equals(to) ? 1 : 0)) * penalty.nanosEach();
       }
     }
-    return count * FAILED_NANOS;
+    return nanos;
   }
 
   /** The best ways from one member, by Bellman and Ford. Each round adds one link. */
@@ -197,7 +219,7 @@ public final class LinkGraph {
         NodeId from,
         int maxLinks,
         Predicate<NodeId> mayRelay,
-        List<Way> failed,
+        List<Penalty> penalties,
         @Nullable NodeId notDirectly) {
       int start = indexOf(from);
       if (start < 0) {
@@ -214,7 +236,7 @@ public final class LinkGraph {
             long nanos =
                 end.costNanos()
                     + edge.costNanos()
-                    + penaltyNanos(from, ids.get(end.node()), ids.get(edge.to()), failed);
+                    + penaltyNanos(from, ids.get(end.node()), ids.get(edge.to()), penalties);
             if (nanos < costTo(edge.to()) && (round > 0 || edge.to() != shunned)) {
               Step step = new Step(edge.to(), nanos, end.delayNanos() + edge.delayNanos(), end);
               best[edge.to()] = step;
@@ -238,7 +260,7 @@ public final class LinkGraph {
       return index < 0 ? null : best[index];
     }
 
-    /** True if the way to a member has a metered link, as all its ways then do. */
+    /** True if the way to a member has a metered or closed link, as all its ways then do. */
     public boolean isMetered(NodeId to) {
       Step last = stepTo(to);
       return last != null && last.costNanos() >= METERED_NANOS;

@@ -6,12 +6,13 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.ways.LinkGraph.Penalty;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; it takes no lock for a peer whose best way is the direct link.
  *
  * <ul>
- *   <li>The permitted way with the fewest metered links wins, and among those the fastest.
+ *   <li>The permitted way with the fewest metered links wins, and among those the fastest. A closed
+ *       link is the last resort.
+ *   <li>A way that {@link WayTiming} finds slow counts with its measured delay.
  *   <li>A way stays in use until another saves an eighth of its delay, and 2 ms more.
  *   <li>A working direct link is left only for a way without a metered link that saves a third of
  *       the delay, and 25 ms more. Calls return to it once that way saves less than an eighth.
@@ -36,7 +39,9 @@ public final class WayChoice {
   /** Calls with different residency rules may each need their own way to one peer. */
   private static final int MAX_IN_USE = 4;
 
-  /** Bounds the failed ways to one peer, and below, the failures that count for each. */
+  /**
+   * Bounds the failed and the timed ways to one peer, and below, the failures that count for each.
+   */
   private static final int MAX_FAILURES = 16;
 
   private static final int MAX_COUNT = 6;
@@ -46,10 +51,15 @@ public final class WayChoice {
 
   private final Map<NodeId, History> peers = new TreeMap<>();
   private volatile @Nullable Snapshot latest;
+  private volatile BiPredicate<Member, Member> closedLinks = (one, other) -> false;
 
   /** The graph of one version of the view, with the labels from which it was read. */
   private record Snapshot(
-      long version, Map<NodeId, String> labels, LinkGraph graph, LinkGraph.Tree tree) {}
+      long version,
+      Map<NodeId, String> labels,
+      BiPredicate<Member, Member> closedLinks,
+      LinkGraph graph,
+      LinkGraph.Tree tree) {}
 
   /** The failures of one way. It is avoided for {@code lengthNanos} after the latest. */
   private record Failure(long atNanos, long lengthNanos, int count) {}
@@ -58,20 +68,34 @@ public final class WayChoice {
   private static final class History {
     final List<Way> inUse = new ArrayList<>();
     final Map<Way, Failure> failures = new LinkedHashMap<>();
+    final Map<Way, WayTiming> timings = new LinkedHashMap<>();
 
     /** The way for which calls have left a working direct link. */
     @Nullable Way shortcut;
 
-    /** Lists a way once for each failure, so that another gets its turn if all have failed. */
-    List<Way> avoided(long nowNanos) {
-      List<Way> ways = new ArrayList<>();
+    /** Each failure of a way counts, so that another gets its turn if all have failed. */
+    List<Penalty> penalties(long nowNanos) {
+      List<Penalty> penalties = new ArrayList<>();
       failures.forEach(
           (way, failure) -> {
             if (nowNanos - failure.atNanos() < failure.lengthNanos()) {
-              ways.addAll(Collections.nCopies(failure.count(), way));
+              penalties.add(new Penalty(way, failure.count() * LinkGraph.FAILED_NANOS));
             }
           });
-      return ways;
+      timings.forEach(
+          (way, timing) -> {
+            if (timing.excessNanos(nowNanos) > 0) {
+              penalties.add(Penalty.spread(way, timing.excessNanos(nowNanos)));
+            }
+          });
+      return penalties;
+    }
+  }
+
+  /** Names the links that policy closes, as for a spent cap. The test must be immutable. */
+  public void setClosedLinks(BiPredicate<Member, Member> links) {
+    if (!links.equals(closedLinks)) {
+      closedLinks = links;
     }
   }
 
@@ -80,7 +104,7 @@ public final class WayChoice {
     return snapshot(view).graph();
   }
 
-  /** True if a member is reached only through relays, and each way has a metered link. */
+  /** True if a member is reached only through relays, and each way has a metered or closed link. */
   public boolean isBehindMeteredLink(MembershipView view, Member peer) {
     return peer.reachability() instanceof Reachability.Via
         && snapshot(view).tree().isMetered(peer.id());
@@ -88,6 +112,10 @@ public final class WayChoice {
 
   private Snapshot snapshot(MembershipView view) {
     Snapshot known = latest;
+    BiPredicate<Member, Member> closed = closedLinks;
+    if (known != null && !known.closedLinks().equals(closed)) {
+      known = null;
+    }
     if (known != null && known.version() >= view.version()) {
       return known;
     }
@@ -99,11 +127,12 @@ public final class WayChoice {
       }
     }
     if (known != null && known.labels().equals(labels)) {
-      known = new Snapshot(view.version(), labels, known.graph(), known.tree());
+      known = new Snapshot(view.version(), labels, closed, known.graph(), known.tree());
     } else {
-      LinkGraph graph = LinkGraph.of(view);
+      LinkGraph graph = LinkGraph.of(view, closed);
       known =
-          new Snapshot(view.version(), labels, graph, graph.treeFrom(view.self(), Way.MAX_LINKS));
+          new Snapshot(
+              view.version(), labels, closed, graph, graph.treeFrom(view.self(), Way.MAX_LINKS));
       synchronized (this) {
         peers.keySet().retainAll(labels.keySet());
       }
@@ -150,10 +179,11 @@ public final class WayChoice {
     if (way == null || history == null) {
       return null;
     }
-    List<Way> failed = history.avoided(nowNanos).contains(way) ? List.of(way) : List.of();
+    List<Penalty> penalties = history.penalties(nowNanos);
+    penalties.removeIf(penalty -> !penalty.way().equals(way));
     long limitNanos =
         way.equals(history.shortcut) ? directNanos * 7 / 8 : clearlyBelow(directNanos);
-    if (graph(view).costNanos(view.self(), way, failed) < limitNanos) {
+    if (graph(view).costNanos(view.self(), way, penalties) < limitNanos) {
       history.shortcut = way;
       return way;
     }
@@ -182,18 +212,19 @@ public final class WayChoice {
     if (best == null) {
       return history.inUse.stream().filter(permitted).reduce((older, newer) -> newer).orElse(null);
     }
-    List<Way> failed = history.avoided(nowNanos);
-    if (best.isDirect() || !failed.isEmpty() || !permitted.test(best)) {
-      best = known.graph().bestAround(view.self(), peer, mayRelay, failed);
+    List<Penalty> penalties = history.penalties(nowNanos);
+    if (best.isDirect() || !penalties.isEmpty() || !permitted.test(best)) {
+      best = known.graph().bestAround(view.self(), peer, mayRelay, penalties);
     }
     if (best == null) {
       return null;
     }
-    long bestNanos = known.graph().costNanos(view.self(), best, failed);
+    long bestNanos = known.graph().costNanos(view.self(), best, penalties);
     long limitNanos = bestNanos + (bestNanos % LinkGraph.METERED_NANOS) / 7 + MARGIN_NANOS;
     for (int i = history.inUse.size() - 1; i >= 0; i--) {
       Way way = history.inUse.get(i);
-      if (permitted.test(way) && known.graph().costNanos(view.self(), way, failed) <= limitNanos) {
+      if (permitted.test(way)
+          && known.graph().costNanos(view.self(), way, penalties) <= limitNanos) {
         return way;
       }
     }
@@ -232,6 +263,29 @@ public final class WayChoice {
     History history = peers.get(way.peer());
     if (history != null) {
       history.failures.remove(way);
+    }
+  }
+
+  /** Returns true if the caller should now measure a round trip on a way that carries requests. */
+  public synchronized boolean startTiming(long nowNanos, Way way, boolean metered) {
+    History history = peers.get(way.peer());
+    if (history == null || !history.inUse.contains(way)) {
+      return false;
+    }
+    WayTiming timing = history.timings.computeIfAbsent(way, first -> new WayTiming(nowNanos));
+    if (history.timings.size() > MAX_FAILURES) {
+      history.timings.remove(history.timings.keySet().iterator().next());
+    }
+    return timing.startIfDue(nowNanos, metered);
+  }
+
+  /** Records the round trip that {@link #startTiming} asked for. */
+  public synchronized void onTimed(long nowNanos, MembershipView view, Way way, long rttNanos) {
+    long costNanos = graph(view).costNanos(view.self(), way, List.of());
+    History history = peers.get(way.peer());
+    WayTiming timing = history == null ? null : history.timings.get(way);
+    if (timing != null && costNanos != LinkGraph.NO_WAY) {
+      timing.onRoundTrip(nowNanos, rttNanos, costNanos % LinkGraph.METERED_NANOS);
     }
   }
 }

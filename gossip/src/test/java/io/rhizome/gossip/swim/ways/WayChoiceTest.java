@@ -12,7 +12,9 @@ import io.rhizome.gossip.Reachability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -179,5 +181,60 @@ final class WayChoiceTest {
         .isEqualTo(new LinkList(LinkList.Need.ALL, true, List.of(link)));
     assertThat(Stream.of("", "?", "AAAA", "A".repeat(268)).map(LinkList::decode))
         .containsOnlyNulls();
+  }
+
+  @Test
+  void aClosedLinkInTheMiddleIsTheLastResort() {
+    line(1, 0, 1, 2, 9);
+    line(90, 1, 3, 2);
+    claim(3, 2, 90, true);
+    MembershipView view = view();
+    assertThat(choice.choose(0, view, id(9), any -> true)).isEqualTo(way(9, 1, 2));
+
+    choice.setClosedLinks(
+        (one, other) -> Set.of(one.id(), other.id()).equals(Set.of(id(1), id(2))));
+    assertThat(choice.choose(0, view, id(9), any -> true)).isEqualTo(way(9, 1, 3, 2));
+    choice.onFailed(0, way(9, 1, 3, 2));
+    assertThat(choose(9)).isEqualTo(way(9, 1, 2));
+  }
+
+  /** Sends a request each second, and counts those that node 1 holds up for so long. */
+  private int countHeldUp(int seconds, int millis) {
+    int count = 0;
+    for (int i = 0; i < seconds; i++, nowNanos += SECOND) {
+      Way way = Objects.requireNonNull(choose(9));
+      boolean heldUp = way.relays().contains(id(1));
+      count += heldUp ? 1 : 0;
+      if (choice.startTiming(nowNanos, way, false)) {
+        choice.onTimed(nowNanos, view(), way, (heldUp ? millis : 100) * MILLI);
+      }
+    }
+    return count;
+  }
+
+  @Test
+  void aWayThatIsSlowerThanListedIsLeftForGrowingTimes() {
+    line(1, 0, 1, 9);
+    line(50, 0, 2, 9);
+    assertThat(countHeldUp(2, 400) + countHeldUp(58, 4)).as("a short queue").isEqualTo(60);
+    assertThat(countHeldUp(900, 400)).isLessThan(20);
+    assertThat(countHeldUp(900, 4)).as("once it is fast again").isGreaterThan(290);
+  }
+
+  @Test
+  void aSlowWayIsNotLeftForASlowerOrDearerOne() {
+    line(1, 0, 1, 9);
+    line(50, 0, 2, 9);
+    assertThat(countHeldUp(100, 90)).isEqualTo(100);
+    claim(2, 9, 50, true);
+    assertThat(countHeldUp(100, 5_000)).isEqualTo(100);
+  }
+
+  @Test
+  void callsReturnToASlowDirectLinkIfItsShortcutIsEvenSlower() {
+    line(600, 0, 9);
+    line(1, 0, 1, 9);
+    assertThat(countHeldUp(3, 900)).isEqualTo(3);
+    assertThat(choose(9)).isNull();
   }
 }

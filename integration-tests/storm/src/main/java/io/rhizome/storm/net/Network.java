@@ -8,6 +8,7 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class Network {
   private final Map<Port, Bound> ports = new HashMap<>();
   private final Set<Host> everywhere = new HashSet<>();
   private final Set<Set<Host>> withoutTcp = new HashSet<>();
+  private final Map<Set<Host>, Long> tcpDelayNanos = new HashMap<>();
   private final Map<Host, InetAddress> inVpn = new HashMap<>();
   private final Set<Host> onlyInVpn = new HashSet<>();
   private long natIdleNanos = Long.MAX_VALUE;
@@ -130,6 +132,11 @@ public final class Network {
     }
   }
 
+  /** Holds up TCP between two hosts in each direction, while datagrams keep their speed. */
+  public void delayTcp(Host one, Host other, Duration delay) {
+    tcpDelayNanos.put(Set.of(one, other), delay.toNanos());
+  }
+
   /** Lets all NATs reset the connections that were idle for longer than this. */
   public void forgetIdleConnections(long afterNanos) {
     natIdleNanos = afterNanos;
@@ -211,9 +218,13 @@ public final class Network {
         || (!datagram && withoutTcp.contains(Set.of(from, target)))) {
       return OptionalLong.empty();
     }
-    return datagram
-        ? links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes)
-        : links.segmentDelay(from.name(), target.name(), HEADER_BYTES + bytes);
+    if (datagram) {
+      return links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes);
+    }
+    OptionalLong usual = links.segmentDelay(from.name(), target.name(), HEADER_BYTES + bytes);
+    return usual.isEmpty() || tcpDelayNanos.isEmpty()
+        ? usual
+        : OptionalLong.of(usual.getAsLong() + tcpDelayNanos.getOrDefault(Set.of(from, target), 0L));
   }
 
   /** Passes the receiving host to an action after a delay, unless it is off or gone by then. */

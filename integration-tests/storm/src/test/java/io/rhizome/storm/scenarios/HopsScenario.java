@@ -29,7 +29,10 @@ final class HopsScenario implements Scenario {
       mesh.start();
       Digits digits = new Digits(mesh);
       aLineWorksAsOne(mesh, digits);
+      aLostRelayIsNamedFirst(mesh);
       residencyBindsEachRelay(mesh, digits);
+      aSpentCapInTheMiddleIsAvoided(mesh, digits);
+      aRelayThatHoldsUpCallsIsAvoided(mesh, digits);
       aRingGoesAroundFaults(mesh, digits);
       aSlowLinkIsLeft(mesh, digits);
     } finally {
@@ -61,6 +64,30 @@ final class HopsScenario implements Scenario {
     assertThat(
             mesh.mesh().http().get(metrics, mesh.mesh().key("viewer"), ScriptedMesh.LIMIT).text())
         .contains("rhizome_path_peers{links=\"4\"} 1");
+    assertThat(mesh.operate(1, "node", "resume", "--on", "node-5").out())
+        .contains("resumed node-5");
+    assertThat(mesh.operate(1, "node", "ls", "--links").out())
+        .as("background traffic counts on the link that it crosses")
+        .containsPattern("node-1 +a +b .* GB")
+        .doesNotContainPattern("node-1 +a +[cde] .* GB");
+  }
+
+  private static void aLostRelayIsNamedFirst(ScriptedMesh mesh) throws Exception {
+    mesh.kill(3);
+    mesh.eventually(
+        () ->
+            assertThat(mesh.admin(1, "problems").toString())
+                .contains(
+                    "node-4; it lies behind node node-3", "node-5; it lies behind node node-3"));
+    String status = mesh.tryToOperate(1, "status").out();
+    mesh.world().journal().note(status);
+    assertThat(status)
+        .containsPattern("PROBLEM\\s+critical +node-3 .*the path ends at node node-2")
+        .containsPattern("warning +e +no node of site e");
+    assertThat(mesh.operate(1, "site", "ls").out()).contains("way-ends").doesNotContain("cut-off");
+    mesh.restart(3);
+    mesh.awaitMembers();
+    mesh.awaitHolders(Digits.MODEL, 1);
   }
 
   /** The only way from node-5 to node-1 has its last relay in another zone. */
@@ -75,12 +102,38 @@ final class HopsScenario implements Scenario {
         () ->
             assertThat(mesh.tryToOperate(5, "status").out())
                 .contains(
-                    "4 usable of 5", "the way ends at node node-3, because node node-2 may not"));
+                    "4 usable of 5", "the path ends at node node-3, because node node-2 may not"));
     setLink(mesh, 1, 5, true);
     mesh.eventually(() -> digits.classify(3, 0));
     mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
     assertThat(longestMillis(mesh, digits, 3, 3)).as("the longer way").isBetween(120L, 150L);
     mesh.apply(1, "{kind: Route, name: eu, spec: {models: digits, residencyZones: [eu, us]}}");
+    awaitTwoLinks(mesh, digits);
+  }
+
+  /** Node-3 is at neither end of the link between a and b. */
+  private static void aSpentCapInTheMiddleIsAvoided(ScriptedMesh mesh, Digits digits)
+      throws Exception {
+    String capped =
+        "{kind: Site, name: a, spec: {tier: edge, region: r, residencyZone: eu, links: [%s]}}";
+    mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0.000001}, {to: e, monthlyCapGb: 9}"));
+    mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
+    mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0}, {to: e, monthlyCapGb: 0}"));
+    mesh.awaitOutput(3, "monthly cap spent", "model", "explain", Digits.MODEL);
+    digits.classify(3, 0);
+    mesh.apply(1, capped.formatted(""));
+    awaitTwoLinks(mesh, digits);
+  }
+
+  /** Gossip stays fast, so the lists promise what the way does not keep. */
+  private static void aRelayThatHoldsUpCallsIsAvoided(ScriptedMesh mesh, Digits digits)
+      throws Exception {
+    mesh.world()
+        .network()
+        .delayTcp(mesh.node(1).host(), mesh.node(2).host(), Duration.ofMillis(80));
+    assertThat(longestMillis(mesh, digits, 3, 30)).isGreaterThan(240);
+    assertThat(longestMillis(mesh, digits, 3, 10)).isLessThan(150);
+    mesh.world().network().delayTcp(mesh.node(1).host(), mesh.node(2).host(), Duration.ZERO);
     awaitTwoLinks(mesh, digits);
   }
 

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.mesh.link.ClosedLinks;
 import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import io.rhizome.node.policy.PolicyStore;
@@ -98,7 +99,8 @@ final class DaemonRules implements NodePolicy {
   }
 
   @Override
-  public void avoid(Map<String, LinkState> links) {
+  public void avoid(Map<String, LinkState> links, Map<String, Map<String, LinkState>> bySite) {
+    paths.table.setClosedLinks(new ClosedLinks(bySite));
     routing.setAvoidedLinks(links);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.simulation;
 
+import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.paths.PathFault;
@@ -126,6 +127,17 @@ final class SimulatedConnection {
     onRead();
     if (paths.table.onAnswered(host.nowNanos(), path, madeNanos)) {
       paths.reviewSoon();
+    }
+    long sentNanos = host.nowNanos();
+    Way way = paths.table.startTiming(sentNanos, path);
+    if (way != null) {
+      echo(
+          0,
+          () ->
+              paths
+                  .table
+                  .ways()
+                  .onTimed(host.nowNanos(), host.membership(), way, host.nowNanos() - sentNanos));
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,7 @@ final class CallPaths implements FailoverCall.Paths {
   public synchronized @Nullable Channel next(Runnable onBetterPath) {
     stopWaiting();
     long nowNanos = driver.nanos();
+    int triedBefore = tried.size();
     for (PeerPath path : ranked(nowNanos)) {
       if (!tried.contains(path)
           && isAllowed(path)
@@ -115,7 +117,8 @@ final class CallPaths implements FailoverCall.Paths {
         }
       }
     }
-    return reopenCrowdedPath(nowNanos) ? next(onBetterPath) : null;
+    // A settled way comes alone. If its relay has just left, the other paths get their turn.
+    return tried.size() > triedBefore || reopenCrowdedPath(nowNanos) ? next(onBetterPath) : null;
   }
 
   /**
@@ -152,8 +155,19 @@ final class CallPaths implements FailoverCall.Paths {
             && (PeerPaths.seemsDown(member) || driver.table().isBlocked(peer)))) {
       return List.of();
     }
-    PathRanking ranking =
-        driver.table().ranking(nowNanos, view, member, relay -> objectionTo(view, relay) == null);
+    Predicate<NodeId> mayRelay = relay -> objectionTo(view, relay) == null;
+    PeerPath settled =
+        tried.isEmpty()
+                && connection == null
+                && !attempt.isRetry()
+                && !options.getOption(MeshChannels.DIRECT_ONLY)
+            ? driver.table().settledWay(nowNanos, view, member, mayRelay)
+            : null;
+    if (settled != null) {
+      followsWay = true;
+      return List.of(settled);
+    }
+    PathRanking ranking = driver.table().ranking(nowNanos, view, member, mayRelay);
     followsWay = ranking.ways().lead();
     List<PeerPath> paths =
         attempt.isRetry()
@@ -259,6 +273,9 @@ final class CallPaths implements FailoverCall.Paths {
     stopWaiting();
     if (connection != null) {
       driver.onAnswered(connection, startedNanos);
+      if (lane == Lane.REQUESTS && followsWay) {
+        driver.timeWayIfDue(connection);
+      }
     }
   }
 

@@ -152,6 +152,22 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     }
   }
 
+  /** The time of a request includes its run, so a call of its own measures the way. */
+  void timeWayIfDue(PeerConnection connection) {
+    long sentNanos = nanos();
+    Way way = table.startTiming(sentNanos, connection.path());
+    if (way != null) {
+      PathProbe.run(
+          connection,
+          false,
+          fault -> {
+            if (fault == null) {
+              table.ways().onTimed(nanos(), view(), way, nanos() - sentNanos);
+            }
+          });
+    }
+  }
+
   @Override
   public void onPinged(PeerPath path, long answerNanos) {
     table.onPinged(nanos(), path, answerNanos);
@@ -323,6 +339,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         connection,
         probe.padded(),
         fault -> {
+          connection.channel().shutdownNow();
           if (!probing.remove(connection)) {
             return;
           }
@@ -375,6 +392,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         connection,
         false,
         fault -> {
+          connection.channel().shutdownNow();
           if (fault == null) {
             onAnswered(connection, connection.madeNanos());
           } else if (table.works(path) && !table.hasWorkedSince(path, connection.madeNanos())) {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The probe of a path: one call on a new connection. */
+/** The probe of a path: one call, which the peer answers at once. */
 public final class PathProbe {
   /** A request that fills two packets. The answer fills five, so both show a wrong MTU. */
   public static final LinkProbeRequest PADDED =
@@ -27,7 +27,7 @@ public final class PathProbe {
   private PathProbe() {}
 
   /**
-   * Probes a connection and shuts it down.
+   * Probes a connection, and leaves it open.
    *
    * @param padded false only to connect
    * @param result gets the fault, or null if the peer has answered
@@ -48,7 +48,6 @@ public final class PathProbe {
     var unused =
         call.whenComplete(
             (answer, failure) -> {
-              connection.channel().shutdownNow();
               Status status = failure == null ? Status.OK : Status.fromThrowable(failure);
               result.accept(
                   switch (status.getCode()) {

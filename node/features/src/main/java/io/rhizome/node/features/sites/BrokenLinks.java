@@ -72,7 +72,7 @@ final class BrokenLinks {
                   .formatted(there, here, report.describeReason(view)),
               relays.isEmpty()
                   ? OPEN_PORTS
-                  : OPEN_PORTS + ", or those on the way via " + PeerPaths.namesOf(view, relays)));
+                  : OPEN_PORTS + ", or those on the path via " + PeerPaths.namesOf(view, relays)));
     }
     boolean hidden =
         view.member(view.self()).filter(self -> !self.relaying().dialsOutOnly()).isEmpty();

@@ -11,6 +11,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.link.BackgroundTraffic;
+import io.rhizome.node.core.mesh.link.ClosedLinks;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.core.resources.Kind;
@@ -307,6 +308,19 @@ public final class SiteAccounts implements SitePrices {
       }
     }
     return avoided;
+  }
+
+  /** The links of the members' sites that are not open. A way may pass any of them. */
+  ClosedLinks closedLinks(MembershipView view) {
+    LocalTime now = timeOfDay();
+    Map<String, Map<String, LinkState>> bySite = new HashMap<>();
+    for (NodeId member : view.members().keySet()) {
+      bySite.computeIfAbsent(
+          traffic.siteOf(member),
+          name -> terms.avoidedLinks(name, now, to -> monthBytes(name, to)));
+    }
+    bySite.values().removeIf(Map::isEmpty);
+    return new ClosedLinks(bySite);
   }
 
   private LinkState uplinkState(String name, LocalTime now) {

@@ -4,13 +4,16 @@ package io.rhizome.node.features.sites;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.ways.LinkGraph;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
+import io.rhizome.node.core.mesh.link.ClosedLinks;
 import io.rhizome.node.features.Feature;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -74,8 +77,16 @@ public final class SitesFeature implements Feature {
 
   private void reviewWays() {
     MembershipView view = membership.get();
-    channels.setDeadEnds(
-        wayEnds.review(nanoClock.getAsLong(), view, channels.paths().ways().graph(view)));
+    LinkGraph graph = channels.paths().ways().graph(view);
+    channels
+        .paths()
+        .setClosedLinks(graph.isEmpty() ? ClosedLinks.NONE : accounts.closedLinks(view));
+    channels.setDeadEnds(wayEnds.review(nanoClock.getAsLong(), view, graph));
+  }
+
+  /** Returns the name of the lost relay for the name of each member that lies behind one. */
+  public Map<String, String> lostRelays() {
+    return wayEnds.lostRelays(membership.get());
   }
 
   private void classify(SitesContext node) {

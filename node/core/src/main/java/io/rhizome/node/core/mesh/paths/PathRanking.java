@@ -174,8 +174,24 @@ public record PathRanking(
             all.takeWhile(path -> troubled && !works(path)).filter(path -> !leadsIntoDoubt(path)),
             direct.stream().filter(path -> direct.size() > 1 && isUnprobed(path)))
         .flatMap(paths -> paths)
+        .filter(path -> !isMissingLink(path))
         .distinct()
         .toList();
+  }
+
+  /**
+   * True for an address that has failed a probe, if the lists have no such link either and their
+   * way serves. Gossip notices a new link, at far less cost than further probes.
+   */
+  private boolean isMissingLink(PeerPath path) {
+    return path.isDirect()
+        && findings.get(path) instanceof Finding.Fails fails
+        && fails.failedProbes() > 0
+        && fails.fault() != PathFault.STALLED
+        && ways.lead()
+        && peer.reachability() instanceof Reachability.Via
+        && !fails(ways.paths().get(0))
+        && ways.graph().rulesOutLink(view.self(), peer.id());
   }
 
   /** A chosen way that has failed takes calls again only after a probe, if another works. */

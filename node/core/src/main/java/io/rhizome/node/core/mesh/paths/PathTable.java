@@ -8,6 +8,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.swim.ways.LinkGraph;
 import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.gossip.swim.ways.WayChoice;
+import io.rhizome.node.core.mesh.link.ClosedLinks;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import io.rhizome.node.core.mesh.paths.PathReport.State;
@@ -59,6 +60,7 @@ public final class PathTable {
   private final Map<NodeId, PeerState> peers = new ConcurrentHashMap<>();
 
   private final WayChoice ways = new WayChoice();
+  private volatile ClosedLinks closedLinks = ClosedLinks.NONE;
 
   /** The id of this node; null until a way was chosen. */
   private volatile @Nullable NodeId self;
@@ -87,6 +89,29 @@ public final class PathTable {
   /** The choice of ways over several links, with their graph. */
   public WayChoice ways() {
     return ways;
+  }
+
+  /** Sets the links that a way passes only if no other is left. */
+  public void setClosedLinks(ClosedLinks closed) {
+    closedLinks = closed;
+    ways.setClosedLinks(closed);
+  }
+
+  public ClosedLinks closedLinks() {
+    return closedLinks;
+  }
+
+  /**
+   * Returns the way of a path that has answered a request, if its round trip is to be measured now;
+   * otherwise null. The result goes to {@link WayChoice#onTimed}.
+   */
+  public @Nullable Way startTiming(long nowNanos, PeerPath path) {
+    NodeId own = self;
+    if (own == null || path.isDirect()) {
+      return null;
+    }
+    Way way = new Way(path.relays(own), path.peer());
+    return ways.startTiming(nowNanos, way, isMetered(path.peer())) ? way : null;
   }
 
   /** Returns the relays that an unrestricted call to a peer passes, in order. */
@@ -223,9 +248,31 @@ public final class PathTable {
     return relays(nowNanos, view, peer, any -> true);
   }
 
+  /**
+   * Returns the chosen way to a peer without a direct link, if it is permitted and works; otherwise
+   * null. It would rank first, so a request that takes it needs no ranking.
+   */
+  public @Nullable PeerPath settledWay(
+      long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
+    PeerState state = PeerPaths.isBehindBrokenLink(peer) ? peers.get(peer.id()) : null;
+    Way way =
+        state != null && state.hasOnlyFailedAddresses()
+            ? ways.choose(nowNanos, view, peer.id(), mayRelay)
+            : null;
+    if (way == null || isInDoubt(nowNanos, way.relays().get(0))) {
+      return null;
+    }
+    PeerPath path = PeerPath.along(view, way);
+    return works(path) ? path : null;
+  }
+
   /** Returns one relay for each path of a restricted call: a forbidden one, if the path has any. */
   public List<NodeId> relays(
       long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
+    PeerPath settled = settledWay(nowNanos, view, peer, mayRelay);
+    if (settled != null) {
+      return List.of(settled.firstHop());
+    }
     if (toTry(nowNanos, view, peer).get(0).isDirect()) {
       return List.of();
     }

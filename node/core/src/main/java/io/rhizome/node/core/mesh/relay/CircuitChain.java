@@ -110,7 +110,7 @@ final class CircuitChain {
                     .withOption(MeshChannels.DIRECT_ONLY, dials)
                     .withOption(
                         MeshChannels.RELAY_RULE,
-                        relay -> "the next node of a way must be a neighbour")
+                        relay -> "the next node of a path must be a neighbour")
                     .withOption(MeshChannels.REPEATABLE, true))
             .whenComplete(
                 (response, error) -> {

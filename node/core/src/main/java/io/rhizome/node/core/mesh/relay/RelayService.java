@@ -66,7 +66,7 @@ final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     if (request.getOnwardCount() + 2 > Way.MAX_LINKS) {
       throw Status.INVALID_ARGUMENT
           .withDescription(
-              "onward has %d relays; a way has at most %d links"
+              "onward has %d relays; a path has at most %d links"
                   .formatted(request.getOnwardCount(), Way.MAX_LINKS))
           .asException();
     }

@@ -12,6 +12,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.ways.LinkList;
 import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.node.core.mesh.RelayViews;
 import io.rhizome.node.core.mesh.link.LinkProfile;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,14 +44,15 @@ class PathTableTest {
   private final List<PeerPath> probed = new ArrayList<>();
   private boolean metered;
   private final PathTable table = new PathTable(any -> new LinkProfile(metered, false, MILLI));
-  private final Member self = member(1, "a");
+  private IntFunction<Member> relay = number -> member(number, "c");
+  private Member self = member(1, "a");
   private Member peer = member(2, "b");
   private int relays = 6;
   private boolean connected = true;
   private long nowNanos;
 
   private MembershipView view() {
-    Stream<Member> others = IntStream.range(3, 3 + relays).mapToObj(i -> member(i, "c"));
+    Stream<Member> others = IntStream.range(3, 3 + relays).mapToObj(relay);
     return RelayViews.view(Stream.concat(Stream.of(self, peer), others).toArray(Member[]::new));
   }
 
@@ -498,5 +501,34 @@ class PathTableTest {
     faults.remove(DIRECT);
     pass(16);
     assertThat(report().state()).isEqualTo(State.USUAL);
+  }
+
+  private static Member listing(Member member, int... neighbours) {
+    List<LinkList.Link> links =
+        IntStream.of(neighbours)
+            .mapToObj(other -> new LinkList.Link(LinkList.keyOf(id(other)), MILLI, false))
+            .toList();
+    SortedMap<String, String> labels = new TreeMap<>(member.state().labels());
+    labels.put(LinkList.LABEL, new LinkList(LinkList.Need.NEAR, false, links).encode(258));
+    return member.withState(member.state().withLabels(labels));
+  }
+
+  @Test
+  void probesALinkThatTheListsRuleOutOnlyOnceWhileTheirWayWorks() {
+    self = listing(self, 3);
+    peer = RelayViews.via(listing(peer, 3), id(3));
+    relay = number -> listing(member(number, "c"), 1, 2);
+    PeerPath way = PeerPath.through(id(2), id(3));
+    faults.put(DIRECT, PathFault.UNREACHABLE);
+
+    pass(60);
+    assertThat(probed).containsExactly(DIRECT, way);
+    assertThat(table.settledWay(nowNanos, view(), peer, any -> true)).isEqualTo(paths().get(0));
+    assertThat(table.settledWay(nowNanos, view(), peer, any -> false)).isNull();
+    assertThat(report().lastedNanos()).isGreaterThan(50_000 * MILLI);
+
+    faults.remove(DIRECT);
+    breakPath(way);
+    assertThat(paths()).startsWith(DIRECT);
   }
 }

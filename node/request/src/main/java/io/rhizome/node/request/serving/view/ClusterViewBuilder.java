@@ -277,18 +277,16 @@ public final class ClusterViewBuilder {
                   : place(member)));
     }
 
-    /** Sums the prices of a way's links. Only the state of this site's own link is known here. */
+    /** Sums the prices of a way's links, and takes the state of any that is closed. */
     private Place placeAlongWay(Member member) {
-      Member own = index.members.members().getOrDefault(self(), member);
-      Member from = own;
-      Place place = place(member);
+      Member from = index.members.members().getOrDefault(self(), member);
+      Place place = place(member).withLink(LinkState.OPEN);
       double pricePerGb = 0;
       for (NodeId id : new Way(paths.way(nowNanos, index.members, member), member.id()).nodes()) {
         Member next = index.members.members().getOrDefault(id, from);
-        Place step = routing.place(next, from);
-        pricePerGb += step.pricePerGb();
-        if (step.link() != LinkState.OPEN && place(from).site().equals(place(own).site())) {
-          place = place.withLink(step.link());
+        pricePerGb += routing.place(next, from).pricePerGb();
+        if (place.link() == LinkState.OPEN) {
+          place = place.withLink(paths.closedLinks().between(from, next));
         }
         from = next;
       }
