@@ -31,10 +31,10 @@ final class HopsScenario implements Scenario {
       aLineWorksAsOne(mesh, digits);
       aLostRelayIsNamedFirst(mesh);
       residencyBindsEachRelay(mesh, digits);
-      aSpentCapInTheMiddleIsAvoided(mesh, digits);
       aRelayThatHoldsUpCallsIsAvoided(mesh, digits);
       aRingGoesAroundFaults(mesh, digits);
       aSlowLinkIsLeft(mesh, digits);
+aSpentCapInTheMiddleIsAvoided(mesh, digits);
     } finally {
       world.network().links().recover();
     }
@@ -114,16 +114,15 @@ final class HopsScenario implements Scenario {
   /** Node-3 is at neither end of the link between a and b. */
   private static void aSpentCapInTheMiddleIsAvoided(ScriptedMesh mesh, Digits digits)
       throws Exception {
-    String capped =
+    awaitTwoLinks(mesh, digits);
+String capped =
         "{kind: Site, name: a, spec: {tier: edge, region: r, residencyZone: eu, links: [%s]}}";
     mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0.000001}, {to: e, monthlyCapGb: 9}"));
     mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
     mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0}, {to: e, monthlyCapGb: 0}"));
     mesh.awaitOutput(3, "monthly cap spent", "model", "explain", Digits.MODEL);
     digits.classify(3, 0);
-    mesh.apply(1, capped.formatted(""));
-    awaitTwoLinks(mesh, digits);
-  }
+    }
 
   /** Gossip stays fast, so the lists promise what the way does not keep. */
   private static void aRelayThatHoldsUpCallsIsAvoided(ScriptedMesh mesh, Digits digits)
@@ -154,7 +153,7 @@ final class HopsScenario implements Scenario {
     mesh.world().network().links().latency("node-1", "node-5", Duration.ofMillis(300).toNanos());
     longestMillis(mesh, digits, 5, 25);
     long millis = longestMillis(mesh, digits, 5, 10);
-    mesh.world().network().links().latency("node-1", "node-5", Duration.ofMillis(1).toNanos());
+    mesh.world().network().links().latency("node-1", "node-5", Duration.ofMillis(20).toNanos());
     assertThat(millis).isLessThan(200);
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
+import io.grpc.ClientStreamTracer;
 import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -27,16 +28,32 @@ final class BackgroundCalls {
     link.onMessage(kind, message instanceof MessageLite proto ? proto.getSerializedSize() : 0);
   }
 
+  /** Counts a message when a connection takes it. A call that cannot connect sends none. */
+  private static ClientStreamTracer.Factory countSent(BackgroundTraffic link, Kind kind) {
+    return new ClientStreamTracer.Factory() {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new ClientStreamTracer() {
+          @Override
+          public void outboundMessageSent(int number, long wireBytes, long plainBytes) {
+            link.onMessage(kind, (int) Math.max(0, plainBytes));
+          }
+        };
+      }
+    };
+  }
+
   /** Counts the calls of one channel. */
   record Outbound(BackgroundTraffic link) implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      ClientCall<Q, R> call = next.newCall(method, options);
       Kind kind = Kind.of(method);
       if (kind == null) {
-        return call;
+        return next.newCall(method, options);
       }
+      ClientCall<Q, R> call =
+          next.newCall(method, options.withStreamTracerFactory(countSent(link, kind)));
       return new SimpleForwardingClientCall<>(call) {
         @Override
         public void start(Listener<R> listener, Metadata headers) {
@@ -49,12 +66,6 @@ final class BackgroundCalls {
                 }
               },
               headers);
-        }
-
-        @Override
-        public void sendMessage(Q message) {
-          count(link, kind, message);
-          super.sendMessage(message);
         }
       };
     }
