@@ -34,7 +34,7 @@ final class HopsScenario implements Scenario {
       aRelayThatHoldsUpCallsIsAvoided(mesh, digits);
       aRingGoesAroundFaults(mesh, digits);
       aSlowLinkIsLeft(mesh, digits);
-aSpentCapInTheMiddleIsAvoided(mesh, digits);
+      aSpentCapInTheMiddleIsAvoided(mesh, digits);
     } finally {
       world.network().links().recover();
     }
@@ -115,14 +115,14 @@ aSpentCapInTheMiddleIsAvoided(mesh, digits);
   private static void aSpentCapInTheMiddleIsAvoided(ScriptedMesh mesh, Digits digits)
       throws Exception {
     awaitTwoLinks(mesh, digits);
-String capped =
+    String capped =
         "{kind: Site, name: a, spec: {tier: edge, region: r, residencyZone: eu, links: [%s]}}";
     mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0.000001}, {to: e, monthlyCapGb: 9}"));
     mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
     mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0}, {to: e, monthlyCapGb: 0}"));
     mesh.awaitOutput(3, "monthly cap spent", "model", "explain", Digits.MODEL);
     digits.classify(3, 0);
-    }
+  }
 
   /** Gossip stays fast, so the lists promise what the way does not keep. */
   private static void aRelayThatHoldsUpCallsIsAvoided(ScriptedMesh mesh, Digits digits)
