@@ -64,13 +64,20 @@ final class LastReleaseUpgradeIT {
             "--postprocess=softmax topk(1)");
         fleet.failRequests();
         LaterReleases.Tree release = releases.next();
-        mesh.operateInOwnProcess(
-            OFFICE,
-            "upgrade",
-            releases.pack(release, ".tar").toString(),
-            "--wave=ship",
-            "--trial=1m",
-            "--no-wait");
+        // The command sends 150 MB, which may take longer than the mesh allows its commands.
+        Command.run(
+                mesh.directory(),
+                LIMIT,
+                List.of(
+                    launcher.toString(),
+                    "upgrade",
+                    releases.pack(release, ".tar").toString(),
+                    "--wave=ship",
+                    "--trial=1m",
+                    "--no-wait",
+                    "--node=" + mesh.node(OFFICE).address(),
+                    "--operator-key=" + mesh.operatorKey()))
+            .orThrow();
 
         fleet.crashesTakeTheShipBackAndSpareTheOffice();
         fleet.aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits();
