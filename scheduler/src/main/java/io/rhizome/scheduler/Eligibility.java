@@ -203,7 +203,10 @@ final class Eligibility {
     return slow;
   }
 
-  /** Keeps a relay that forwards the request itself from making a loop or a longer path. */
+  /**
+   * Keeps a relay that forwards the request itself from making a loop or a longer path. A real
+   * node's view names a relay only if that has left the mesh, since circuits count as direct.
+   */
   private @Nullable String objectionToForwarder(NodeId id) {
     Request.Path path = request.path();
     if (path.target() != null) {

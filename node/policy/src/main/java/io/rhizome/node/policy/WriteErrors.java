@@ -16,10 +16,6 @@ final class WriteErrors {
   /** A recovery can lose changes, so it is no remedy for an election or a restart. */
   private static final long LASTING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** The advice that voters up to release 0.3 add from the first second of an outage. */
-  private static final String EARLY_ADVICE =
-      "; bring a majority back, or if they are lost for good: rhizome policy recover --from NODE";
-
   private final Function<NodeId, Optional<String>> names;
   private final LongSupplier nanoTime;
   private final long startNanos;
@@ -37,7 +33,7 @@ final class WriteErrors {
         || (failed.code() != Code.NO_QUORUM && failed.code() != Code.UNKNOWN)) {
       return cause;
     }
-    String text = String.valueOf(failed.getMessage()).replace(EARLY_ADVICE, "");
+    String text = String.valueOf(failed.getMessage());
     for (NodeId voter : status.voters()) {
       String name = names.apply(voter).filter(known -> !known.isEmpty()).orElse(voter.shortName());
       text = text.replace(voter.toString(), voter.shortName()).replace(voter.shortName(), name);

@@ -119,11 +119,7 @@ class NodePolicyStoreTest {
   void namesVotersAndAdvisesARecoveryOnlyAfterALastingOutage() {
     PolicyStore store = store(0);
     failure =
-        PolicyException.undecided(
-            false,
-            "no quorum (1 of 2 voters unreachable: ["
-                + VOTER
-                + "]); bring a majority back, or if they are lost for good: rhizome policy recover --from NODE");
+        PolicyException.undecided(false, "no quorum (1 of 2 voters unreachable: [" + VOTER + "])");
     assertThatThrownBy(write(store)::join)
         .cause()
         .hasMessage(

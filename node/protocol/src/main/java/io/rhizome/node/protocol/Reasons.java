@@ -8,7 +8,9 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,23 @@ public final class Reasons {
 
   public static final Metadata.Key<String> KEY =
       Metadata.Key.of(NAME, Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The start of the error for {@link Reason#MEMORY_FULL}. It must stay in all releases. */
+  public static final String MEMORY_FULL_TEXT = "requests in flight hold all";
+
+  /**
+   * The words of the errors that may arrive without the trailer. gRPC sends none for a message that
+   * is refused while it arrives, and a seed passes on only the words of a voter that denies a join.
+   * No other class may branch on the words of Rhizome's errors.
+   */
+  private static final Map<Reason, Pattern> WORDS =
+      Map.of(
+          Reason.MEMORY_FULL,
+          Pattern.compile("^" + MEMORY_FULL_TEXT),
+          Reason.UNKNOWN_TOKEN,
+          Pattern.compile("^there is no such token"),
+          Reason.NAME_TAKEN,
+          Pattern.compile("the name '.*' is taken"));
 
   private Reasons() {}
 
@@ -43,11 +62,15 @@ public final class Reasons {
     return of(Status.fromThrowable(failure), Status.trailersFromThrowable(failure));
   }
 
-  /** Returns the reasons of a call's end. Without the trailer, {@link OlderNodes} finds them. */
+  /** Returns the reasons of a call's end. */
   public static Set<Reason> of(Status status, @Nullable Metadata trailers) {
     String value = trailers == null ? null : trailers.get(KEY);
     if (value == null) {
-      return OlderNodes.reasonsIn(String.valueOf(status.getDescription()));
+      String message = String.valueOf(status.getDescription());
+      return WORDS.entrySet().stream()
+          .filter(entry -> entry.getValue().matcher(message).find())
+          .map(Map.Entry::getKey)
+          .collect(Collectors.toUnmodifiableSet());
     }
     List<String> words = List.of(value.split(",", -1));
     return Arrays.stream(Reason.values())

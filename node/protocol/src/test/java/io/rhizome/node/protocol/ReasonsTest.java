@@ -32,7 +32,7 @@ class ReasonsTest {
 
   @Test
   void theWordsCountForNothingBesideATrailer() {
-    assertThat(read("the job store is starting", "unavailable")).isEmpty();
+    assertThat(read("there is no such token", "unavailable")).isEmpty();
   }
 
   @Test
@@ -45,21 +45,11 @@ class ReasonsTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "ENGINE_BROKE|model 'm': no holder (node-2 BROKEN: the engine answered 502 Bad Gateway: )",
-        "ENGINE_BROKE|the engine closed the connection before the end of its answer",
-        "ENGINE_BROKE|the engine aborted its answer",
-        "ENGINE_REFUSED|the engine answered 404 Not Found: {}",
-        "ENGINE_SILENT|the engine sent nothing for 600 s",
-        "ENGINE_DECLINED|this node cannot answer this with 'm': its context is too short",
-        "INPUT_TOO_LONG|an input of this length takes about 6144 MiB of memory",
-        "NOT_AN_IMAGE|input 'image': image 0: neither PNG nor JPEG nor WebP",
         "MEMORY_FULL|requests in flight hold all 64 MiB",
-        "JOB_STORE_STARTING|the job store is starting",
-        "NO_VOTE|node 1a2b3c4d has no vote",
         "UNKNOWN_TOKEN|there is no such token; it was deleted, or is another mesh's",
         "NAME_TAKEN|the name 'attic' is taken, by Node/x; choose another"
       })
-  void theWordsOfAnOlderNodeGiveItsReason(Reason reason, String message) {
+  void theWordsGiveTheReasonOfAnErrorThatMayLackTheTrailer(Reason reason, String message) {
     assertThat(Reasons.of(Status.UNAVAILABLE.withDescription(message).asException()))
         .containsExactly(reason);
   }

@@ -18,7 +18,6 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
-import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.DrainNodeRequest;
 import io.rhizome.v1.ModelHeld;
@@ -261,10 +260,7 @@ public final class Departure {
                   .build());
       return Outcome.REVOKED;
     } catch (StatusRuntimeException e) {
-      if (OlderNodes.lacksDepartures(e.getStatus())) {
-        print.accept("a voter runs an earlier release, in which only an operator removes a node");
-        return Outcome.UNTOLD;
-      }
+      // The revocation may have been committed all the same, and have ended this call.
     }
     Retirement.await(NOTICE_LIMIT, revoked);
     return revoked.getAsBoolean() ? Outcome.REVOKED : Outcome.UNTOLD;

@@ -156,7 +156,7 @@ public final class RightsCommand implements Callable<Integer> {
                   Change.put(key, EntryBody.of(node.withRights(wanted)), view.version(key)));
             }
           });
-      ExcerptIndex.splitAdmissions(changes).forEach(part -> RightsOptions.propose(view, part));
+      ExcerptIndex.splitAdmissions(changes).forEach(view::propose);
       return voting;
     }
   }

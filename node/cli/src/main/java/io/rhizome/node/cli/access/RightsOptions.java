@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.grpc.StatusRuntimeException;
-import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
-import io.rhizome.node.policy.Change;
-import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.text.ConfigException;
 import java.util.List;
 import java.util.Objects;
@@ -50,20 +46,6 @@ final class RightsOptions {
           Objects.requireNonNullElse(models, rights.models()));
     } catch (IllegalArgumentException e) {
       throw new ConfigException("--" + e.getMessage(), e);
-    }
-  }
-
-  /** Commits tokens or admissions that may have limited rights. */
-  static void propose(PolicyView view, List<Change> changes) {
-    try {
-      view.propose(changes);
-    } catch (StatusRuntimeException e) {
-      if (OlderNodes.lacksRights(e.getStatus())) {
-        throw new ConfigException(
-            "a voter of release 0.4 or earlier cannot limit rights; upgrade the voters that `rhizome policy status` lists",
-            e);
-      }
-      throw e;
     }
   }
 }

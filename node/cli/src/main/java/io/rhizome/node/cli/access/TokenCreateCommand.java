@@ -110,8 +110,7 @@ final class TokenCreateCommand implements Callable<Integer> {
       claims.forEach(
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
-      RightsOptions.propose(
-          view,
+      view.propose(
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
       return JoinText.of(token.build());

@@ -11,7 +11,6 @@ import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;
@@ -79,11 +78,7 @@ final class DueCertificates {
     SortedSet<NodeId> due = new TreeSet<>();
     for (StatusResponse status : statuses) {
       NodeId id = NodeId.parse(status.getNodeId());
-      boolean asks =
-          status.hasCertificateDue()
-              ? status.getCertificateDue()
-              : OlderNodes.asksForCertificate(status);
-      if (asks
+      if (status.getCertificateDue()
           || renewers.areLacking(
               id, status.getCertificateRenewersList().stream().map(NodeId::parse).toList())) {
         due.add(id);

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.certificates;
 
 import com.google.common.collect.Sets;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
@@ -12,7 +11,6 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.protocol.OlderNodes;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -77,8 +75,7 @@ final class HostRecords {
 
   /**
    * Replaces the hosts of some nodes, with one commit for each record that changes. Returns the
-   * nodes whose hosts policy now has. It lacks others if their record is full, or a voter runs
-   * release 0.4.
+   * nodes whose hosts policy now has. It lacks others if their record is full.
    */
   Set<NodeId> write(Map<NodeId, Set<String>> hosts) {
     Map<ResourceKey, Map<NodeId, Set<String>>> changed = new TreeMap<>();
@@ -90,13 +87,7 @@ final class HostRecords {
                 .put(node, wanted);
           }
         });
-    try {
-      changed.forEach(this::write);
-    } catch (StatusRuntimeException e) {
-      if (!OlderNodes.lacksKind(e.getStatus())) {
-        throw e;
-      }
-    }
+    changed.forEach(this::write);
     return hosts.keySet().stream()
         .filter(node -> recordedHosts(node).equals(hosts.get(node)))
         .collect(Collectors.toSet());

@@ -16,7 +16,6 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
-import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -176,10 +175,11 @@ final class JobSubmitCommand implements Callable<Integer> {
                 () -> metadata(client),
                 err::println)) {
       warnIfUnknown(client, err);
-      JobInfo accepted = send(client, wanted, items, fresh, err);
+      JobInfo accepted =
+          new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
+              .send(wanted, items, fresh);
       if (!finishBy.isEmpty() && accepted.getFinishByMillis() == 0) {
-        err.println(
-            "warning: --finish-by has no effect: the job was submitted without it before, or the node's release is before 0.4");
+        err.println("warning: --finish-by has no effect: the job was submitted without it before");
       }
       PrintWriter out = spec.commandLine().getOut();
       if (json) {
@@ -193,21 +193,6 @@ final class JobSubmitCommand implements Callable<Integer> {
         return accepted.getLate() ? ExitStatus.FAILED : 0;
       }
       return wait ? JobWatchCommand.watch(client, accepted.getId(), json, spec) : 0;
-    }
-  }
-
-  private JobInfo send(
-      NodeClient client, JobSpec wanted, JobInput items, boolean fresh, PrintWriter err)
-      throws IOException, StatusException, InterruptedException {
-    try {
-      return new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
-          .send(wanted, items, fresh);
-    } catch (StatusException e) {
-      if (dryRun && OlderNodes.lacksDryRuns(e.getStatus())) {
-        throw new ConfigException(
-            "--dry-run needs a node of release 0.4 or later; nothing was submitted");
-      }
-      throw e;
     }
   }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.google.common.collect.Maps;
-import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
@@ -140,26 +139,6 @@ class DeliveredCertificatesTest {
     assertThat(records().hostsToKeep(idOf(node))).containsOnly("new.example");
     prune(records(), node);
     assertThat(records().hostsToKeep(idOf(node))).containsOnly("new.example");
-  }
-
-  @Test
-  void aCertificateWithAFurtherHostStaysWhileAVoterKnowsNoRecords() throws IOException {
-    NodeInfo balanced = certify("balanced", "front.example");
-    NodeInfo plain = certify("plain", "10.0.0.1");
-    HostRecords refused =
-        new HostRecords(
-            new PolicySnapshot(version, policy),
-            changes -> {
-              throw Status.INVALID_ARGUMENT
-                  .withDescription("CertifiedHosts/a: no kind 'CertifiedHosts' is known here")
-                  .asRuntimeException();
-            });
-
-    prune(refused, balanced, plain);
-
-    assertThat(policy)
-        .containsKey(NodeCertificate.key(idOf(balanced)))
-        .doesNotContainKey(NodeCertificate.key(idOf(plain)));
   }
 
   @Test

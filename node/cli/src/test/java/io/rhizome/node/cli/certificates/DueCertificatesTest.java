@@ -47,13 +47,10 @@ class DueCertificatesTest {
     policy.put(key, new Resource(key, policy.size() + 1, body, "test", 0));
   }
 
-  private Map<NodeId, Set<String>> dueAfter(int days, String... warnings) {
+  private Map<NodeId, Set<String>> dueAfter(int days) {
     PolicySnapshot snapshot = new PolicySnapshot(1, policy);
-    StatusResponse status =
-        StatusResponse.newBuilder()
-            .setNodeId(node.nodeId().toString())
-            .addAllWarnings(List.of(warnings))
-            .build();
+    StatusResponse status = StatusResponse.newBuilder().setNodeId(node.nodeId().toString()).build();
+
     return Maps.toMap(
         DueCertificates.find(
             snapshot, List.of(status), NO_RENEWERS, ISSUED.plus(Duration.ofDays(days))),
@@ -120,13 +117,5 @@ class DueCertificatesTest {
     assertThat(DueCertificates.find(snapshot, List.of(due), NO_RENEWERS, ISSUED))
         .containsOnly(node.nodeId());
     assertThat(DueCertificates.find(snapshot, List.of(valid), NO_RENEWERS, ISSUED)).isEmpty();
-  }
-
-  @Test
-  void anOlderNodeAsksForACertificateInItsWarnings() {
-    assertThat(dueAfter(0)).isEmpty();
-    assertThat(dueAfter(0, "the certificate that clients see expired; renew own.pem")).isEmpty();
-    assertThat(dueAfter(0, "an operator makes a new one with: rhizome node certify abcdefgh"))
-        .containsOnlyKeys(node.nodeId());
   }
 }

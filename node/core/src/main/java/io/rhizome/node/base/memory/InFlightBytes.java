@@ -2,7 +2,7 @@
 package io.rhizome.node.base.memory;
 
 import io.netty.util.internal.PlatformDependent;
-import io.rhizome.node.protocol.OlderNodes;
+import io.rhizome.node.protocol.Reasons;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Queue;
@@ -202,7 +202,7 @@ public final class InFlightBytes {
 
     /** The error message for a failed reservation. */
     public String refusal() {
-      return OlderNodes.MEMORY_FULL + " of the " + limit + " bytes that this node gives them";
+      return Reasons.MEMORY_FULL_TEXT + " of the " + limit + " bytes that this node gives them";
     }
 
     /** Releases part of the reservation. */

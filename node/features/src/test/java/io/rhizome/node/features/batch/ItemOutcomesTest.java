@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
-import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -24,14 +23,15 @@ class ItemOutcomesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "UNAVAILABLE, http://gpu answered 500 Internal Server Error: invalid UTF-8, true",
-    "UNAVAILABLE, http://gpu answered 404 Not Found: {}, false",
-    "MAY_HAVE_RUN, http://gpu closed the connection before the end of its answer, true",
-    "DEADLINE_EXCEEDED, the engine sent nothing for 600 s, true",
-    "OVERLOADED, node-2: an input of this length takes about 6144 MiB of memory, true"
+    "UNAVAILABLE, ENGINE_BROKE, true",
+    "UNAVAILABLE, ENGINE_REFUSED, false",
+    "MAY_HAVE_RUN, ENGINE_BROKE, true",
+    "DEADLINE_EXCEEDED, ENGINE_SILENT, true",
+    "OVERLOADED, INPUT_TOO_LONG, true"
   })
-  void anEnginesFailureCountsAgainstTheItem(ErrorCode code, String why, boolean mayPass) {
-    assertThat(ItemOutcomes.of(ofOlderNode(code, why))).isEqualTo(new Faulted(why, mayPass));
+  void anEnginesFailureCountsAgainstTheItem(ErrorCode code, Reason reason, boolean mayPass) {
+    assertThat(ItemOutcomes.of(new ServingError(code, "why").because(Set.of(reason))))
+        .isEqualTo(new Faulted("why", mayPass));
   }
 
   @ParameterizedTest
@@ -41,11 +41,10 @@ class ItemOutcomesTest {
     "UNAVAILABLE, http://gpu cannot be reached: nothing listens there",
     "UNAVAILABLE, http://gpu does not answer",
     "MAY_HAVE_RUN, the connection to node-2 broke",
-    "OVERLOADED, http://gpu answered 503 Service Unavailable: loading",
-    "OVERLOADED, http://a answered 500 Internal Server Error; http://b has 256 requests already"
+    "OVERLOADED, http://gpu answered 503 Service Unavailable: loading"
   })
   void anItemWaitsWhileEnginesAreAbsentOrOverloaded(ErrorCode code, String why) {
-    assertThat(ItemOutcomes.of(ofOlderNode(code, why))).isEqualTo(new Later(why));
+    assertThat(ItemOutcomes.of(new ServingError(code, why))).isEqualTo(new Later(why));
   }
 
   @Test
@@ -58,7 +57,11 @@ class ItemOutcomesTest {
         .isEqualTo(new Faulted(quote, false));
   }
 
-  private static ServingError ofOlderNode(ErrorCode code, String why) {
-    return new ServingError(code, why).because(OlderNodes.reasonsIn(why));
+  @Test
+  void anItemWaitsIfOneEngineBrokeAndAnotherIsOverloaded() {
+    ServingError error =
+        new ServingError(ErrorCode.OVERLOADED, "why").because(Set.of(Reason.ENGINE_BROKE));
+
+    assertThat(ItemOutcomes.of(error)).isEqualTo(new Later("why"));
   }
 }

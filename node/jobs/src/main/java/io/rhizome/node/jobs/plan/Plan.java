@@ -48,9 +48,4 @@ public record Plan(List<Share> shares, int unplanned) {
   public Plan at(String site) {
     return new Plan(shares.stream().filter(share -> share.site().equals(site)).toList(), 0);
   }
-
-  /** Returns the shares that may start by the given time. */
-  public Plan startingBy(long millis) {
-    return new Plan(shares.stream().filter(share -> share.startMillis() <= millis).toList(), 0);
-  }
 }

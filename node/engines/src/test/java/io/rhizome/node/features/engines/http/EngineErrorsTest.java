@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.ErrorResponse;
-import io.rhizome.node.protocol.OlderNodes;
+import io.rhizome.node.protocol.Reason;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -21,13 +21,21 @@ class EngineErrorsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"404,true", "405,true", "500,true", "502,true", "504,true", "429,false", "503,false"})
-  void givesTheReasonsThatOlderNodesPutIntoWords(int status, boolean fault) {
-    EngineFailure failure = failure(status, "");
+  @CsvSource({
+    "404,ENGINE_REFUSED",
+    "405,ENGINE_REFUSED",
+    "500,ENGINE_BROKE",
+    "502,ENGINE_BROKE",
+    "504,ENGINE_BROKE"
+  })
+  void givesTheReasonOfAnEnginesFault(int status, Reason reason) {
+    assertThat(failure(status, "").reasons()).containsExactly(reason);
+  }
 
-    assertThat(failure.reasons())
-        .hasSize(fault ? 1 : 0)
-        .isEqualTo(OlderNodes.reasonsIn(failure.message()));
+  @ParameterizedTest
+  @CsvSource({"429", "503"})
+  void overloadIsNoFaultOfTheEngine(int status) {
+    assertThat(failure(status, "").reasons()).isEmpty();
   }
 
   @ParameterizedTest

@@ -92,7 +92,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
             store,
             epoch,
             new FollowerCursor(follower, request, () -> atLeaf.test(follower), indexes),
-            () -> request.getTakesRareHeartbeats() ? pace.apply(follower) : FeedPace.USUAL,
+            () -> pace.apply(follower),
             (ServerCallStreamObserver<FollowPolicyResponse>) observer);
     if (!streams.add(stream)) {
       observer.onError(

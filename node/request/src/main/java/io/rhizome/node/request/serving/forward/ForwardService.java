@@ -190,9 +190,7 @@ public final class ForwardService {
         new InboundStream(
             message, request, deadline, loops.timers(), serving.caller(headers), prompt),
         new GrpcStreamReply(
-            call,
-            headers.containsKey(GrpcStreamReply.TAKES_ERRORS),
-            error -> trailers(serving.report(request, error, arrived), error)));
+            call, error -> trailers(serving.report(request, error, arrived), error)));
   }
 
   private void refuse(ServerCall<?, ?> call, MalformedException why, long arrivedNanos) {

@@ -18,15 +18,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams a response to the peer that forwarded the request.
  *
- * @param withErrors whether the peer takes the error responses of engines
  * @param trailers builds the trailers from the error, which is null on success
  */
 record GrpcStreamReply(
-    ServerCall<?, StreamResponse> call,
-    boolean withErrors,
-    Function<@Nullable ServingError, Metadata> trailers)
+    ServerCall<?, StreamResponse> call, Function<@Nullable ServingError, Metadata> trailers)
     implements StreamReply {
-  /** Sent by callers that take {@link EngineError}. Older nodes would read one as a chunk. */
+  /** Asks a node of release 0.5 to send {@link EngineError}s. Later nodes always do. */
   static final Metadata.Key<String> TAKES_ERRORS =
       Metadata.Key.of("rhizome-engine-errors", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -54,7 +51,7 @@ record GrpcStreamReply(
   @Override
   public void fail(ServingError error) {
     ErrorResponse response = error.response();
-    if (response != null && withErrors) {
+    if (response != null) {
       EngineError.Builder message =
           EngineError.newBuilder()
               .setHead(head(response.status(), response.headers()))

@@ -79,8 +79,6 @@ class PeerStreamTest {
     }
   }
 
-  private boolean sendsReasons = true;
-
   private StreamCaller call(ServerServiceDefinition service) throws Exception {
     server =
         InProcessServerBuilder.forName("peer").directExecutor().addService(service).build().start();
@@ -102,7 +100,7 @@ class PeerStreamTest {
         new StreamHandler(
             (request, prompt, headers, call) -> {
               requests.add(request);
-              reply = new GrpcStreamReply(call, true, this::trailers);
+              reply = new GrpcStreamReply(call, this::trailers);
               return new StreamHandle() {
                 @Override
                 public void request(int chunks) {
@@ -124,7 +122,7 @@ class PeerStreamTest {
   private Metadata trailers(@Nullable ServingError error) {
     Metadata trailers = new Metadata();
     trailers.put(HopReport.KEY, REPORT.encode());
-    if (error != null && sendsReasons) {
+    if (error != null) {
       trailers.put(Reasons.KEY, error.reasonHeader());
     }
     return trailers;
@@ -255,15 +253,5 @@ class PeerStreamTest {
                 .because(Set.of(Reason.ENGINE_SILENT)));
 
     assertThat(result.errors.get(0).reasons()).containsExactly(Reason.ENGINE_SILENT);
-  }
-
-  @Test
-  void readsTheWordsOfAnOlderPeer() throws Exception {
-    sendsReasons = false;
-    call();
-
-    reply().fail(new ServingError(ErrorCode.UNAVAILABLE, "the engine aborted its answer"));
-
-    assertThat(result.errors.get(0).reasons()).containsExactly(Reason.ENGINE_BROKE);
   }
 }
