@@ -3,10 +3,10 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.VotingPolicyStore;
 import io.rhizome.node.policy.follower.FollowerPolicyStore;
-import io.rhizome.node.policy.PolicySource;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
