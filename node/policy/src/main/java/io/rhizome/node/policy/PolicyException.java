@@ -28,7 +28,7 @@ public class PolicyException extends Exception {
   }
 
   /** Returns the message without the words that {@link #undecided} adds. */
-  public String reason() {
+  public String detail() {
     return String.valueOf(getMessage()).replace(UNSURE, "");
   }
 

@@ -136,7 +136,7 @@ final class VoterRound {
         stop = stopped;
         maybeCommitted = true;
       } else if (cause instanceof PolicyException unsure) {
-        refusal = refusal == null ? unsure.reason() : refusal;
+        refusal = refusal == null ? unsure.detail() : refusal;
         maybeCommitted |= unsure.code() == Code.UNKNOWN;
       } else {
         unreachable
