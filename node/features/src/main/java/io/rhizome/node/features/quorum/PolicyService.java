@@ -395,7 +395,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
       observer.onError(
           Status.FAILED_PRECONDITION
               .withDescription(
-                  "this node is at a leaf, so it knows the nodes of other leaves only as far as it has met them, and a recovery from it expels all others; recover from a node of the head office, or check `rhizome node ls` here and add --expel-unknown; `rhizome policy restore BACKUP --credentials` then admits the others again")
+                  "this node is at a leaf, so it knows the nodes of other leaves only as far as it has met them, and a recovery from it expels all others; recover from a node of the head office, or check `rhizome node ls` here and add --expel-unknown; `rhizome policy restore BACKUP --credentials` then enrolls the others again")
               .asRuntimeException());
       return;
     }
