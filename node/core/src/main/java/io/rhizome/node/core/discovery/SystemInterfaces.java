@@ -10,6 +10,7 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,15 @@ public final class SystemInterfaces implements Interfaces {
   private static final Pattern TUNNEL =
       Pattern.compile("(u?tun|tap|wg|tailscale|zt|nordlynx|proton|ipsec|ppp).*");
   private static final Pattern WIRELESS = Pattern.compile("(wl|ww|wireless).*");
+
+  // On Windows, virtual adapters have names such as eth3 too, and only their descriptions differ.
+  private static final Pattern HOST_ONLY_ADAPTER =
+      Pattern.compile("VirtualBox Host-Only|VMware Virtual Ethernet|KM-TEST");
+  private static final Pattern TUNNEL_ADAPTER =
+      Pattern.compile("Tunnel|Wintun|TAP-|OpenVPN|ZeroTier");
+
+  /** The adapter of WSL and Docker, but also that of a real network card which Hyper-V shares. */
+  private static final String HYPER_V_ADAPTER = "Hyper-V Virtual Ethernet";
 
   @Override
   public @Nullable InetAddress routed(boolean ipv6) {
@@ -67,10 +77,30 @@ public final class SystemInterfaces implements Interfaces {
   public Kind kindOf(InetAddress address) {
     try {
       NetworkInterface found = NetworkInterface.getByInetAddress(address);
-      return found == null ? Kind.WIRED : kindOf(found.getName(), found.isPointToPoint());
+      if (found == null) {
+        return Kind.WIRED;
+      }
+      return kindOfWindowsAdapter(String.valueOf(found.getDisplayName()), isGateway(found))
+          .orElse(kindOf(found.getName(), found.isPointToPoint()));
     } catch (SocketException e) {
       return Kind.WIRED;
     }
+  }
+
+  /**
+   * Windows routes for its guests, so it has the first address of their network, as in 172.24.16.1.
+   */
+  private static boolean isGateway(NetworkInterface found) {
+    return found.inetAddresses().anyMatch(address -> address.getHostAddress().endsWith(".1"));
+  }
+
+  /** Returns the kind of a virtual adapter of Windows; empty for any other description. */
+  static Optional<Kind> kindOfWindowsAdapter(String description, boolean isGateway) {
+    if (HOST_ONLY_ADAPTER.matcher(description).find()
+        || (description.startsWith(HYPER_V_ADAPTER) && isGateway)) {
+      return Optional.of(Kind.INTERNAL);
+    }
+    return TUNNEL_ADAPTER.matcher(description).find() ? Optional.of(Kind.TUNNEL) : Optional.empty();
   }
 
   static Kind kindOf(String name, boolean pointToPoint) {

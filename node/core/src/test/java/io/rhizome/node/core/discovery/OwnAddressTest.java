@@ -47,6 +47,27 @@ class OwnAddressTest {
   }
 
   @Test
+  void knowsTheVirtualAdaptersOfWindowsByTheirDescriptions() {
+    String hyperV = "Hyper-V Virtual Ethernet Adapter #2";
+    for (String internal :
+        List.of(
+            hyperV,
+            "VirtualBox Host-Only Ethernet Adapter",
+            "VMware Virtual Ethernet Adapter for VMnet8")) {
+      assertThat(SystemInterfaces.kindOfWindowsAdapter(internal, true))
+          .contains(Interfaces.Kind.INTERNAL);
+    }
+    assertThat(SystemInterfaces.kindOfWindowsAdapter("Tailscale Tunnel", false))
+        .contains(Interfaces.Kind.TUNNEL);
+    assertThat(SystemInterfaces.kindOfWindowsAdapter(hyperV, false))
+        .as("an external switch")
+        .isEmpty();
+    assertThat(SystemInterfaces.kindOfWindowsAdapter("Microsoft Hyper-V Network Adapter", true))
+        .as("a guest's own card")
+        .isEmpty();
+  }
+
+  @Test
   void countsTheAddressesOfCarriersAsPrivate() {
     assertThat(List.of("100.64.0.1", "100.127.255.1")).allMatch(OwnAddress::isPrivate);
     assertThat(List.of("100.63.0.1", "100.128.0.1")).noneMatch(OwnAddress::isPrivate);

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.devices;
 
 import java.io.File;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -21,10 +22,19 @@ public final class HostSystem {
         .filter(e -> WINDOWS ? e.getKey().equalsIgnoreCase("PATH") : e.getKey().equals("PATH"))
         .flatMap(path -> Stream.of(path.getValue().split(File.pathSeparator, -1)))
         .filter(directory -> !directory.isEmpty())
-        .map(
+        .flatMap(
             directory ->
                 WINDOWS
-                    ? Path.of(directory.replace("\"", "").strip(), program + ".exe")
-                    : Path.of(directory, program));
+                    ? pathIfValid(directory.replace("\"", "").strip(), program + ".exe")
+                    : pathIfValid(directory, program));
+  }
+
+  /** Skips a malformed entry, such as two folders without a semicolon, as the system does. */
+  private static Stream<Path> pathIfValid(String directory, String file) {
+    try {
+      return Stream.of(Path.of(directory, file));
+    } catch (InvalidPathException e) {
+      return Stream.empty();
+    }
   }
 }
