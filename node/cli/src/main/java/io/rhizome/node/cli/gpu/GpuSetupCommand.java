@@ -6,6 +6,7 @@ import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.backend.LlamaProgram;
 import io.rhizome.node.executor.backend.TorchBackend;
+import io.rhizome.node.executor.devices.CudaSupport;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuDrivers;
 import io.rhizome.node.executor.devices.GpuLibrary;
@@ -157,16 +158,20 @@ final class GpuSetupCommand implements Callable<Integer> {
     return formats;
   }
 
-  private SetupPlan plan(boolean cuda, List<String> formats) throws IOException {
+  private SetupPlan plan(boolean cuda, List<String> formats)
+      throws IOException, InterruptedException {
+    CudaSupport support =
+        target == null && save == null ? CudaSupport.read(System.getenv()) : CudaSupport.UNKNOWN;
     String system = HostSystem.WINDOWS ? "windows" : HostSystem.MAC ? "macos" : "linux";
     String own = system + (HostSystem.ARM ? "-aarch64" : "-x86_64");
     SetupPlan plan =
-        SetupPlan.of(Download.pinned(), Objects.requireNonNullElse(platform, own), cuda, formats);
+        SetupPlan.of(
+            Download.pinned(), Objects.requireNonNullElse(platform, own), cuda, support, formats);
     plan.notes().forEach(out()::println);
     return plan;
   }
 
-  private int save(boolean cuda, Path folder) throws IOException {
+  private int save(boolean cuda, Path folder) throws IOException, InterruptedException {
     SetupPlan plan = plan(cuda, options.formats());
     var unused = announce(plan, plan.libraries(), folder);
     if (!dryRun) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.cli.hub.Checksum;
+import io.rhizome.node.executor.devices.CudaSupport;
 import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.node.executor.trial.GpuTrial;
 import io.rhizome.store.Digest;
@@ -67,10 +68,32 @@ class GpuSetupTest {
           """)
   void plansLibrariesOrANoteForEachFormat(
       String platform, boolean cuda, String libraries, int notes) throws IOException {
-    SetupPlan plan = SetupPlan.of(Download.pinned(), platform, cuda, GpuTrial.FORMATS);
+    SetupPlan plan =
+        SetupPlan.of(Download.pinned(), platform, cuda, CudaSupport.UNKNOWN, GpuTrial.FORMATS);
 
     assertThat(plan.libraries()).hasToString(libraries);
     assertThat(plan.notes()).hasSize(notes);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          570 | 12 | [CUDA, ONNX_CUDA]                 | the card has 12
+          525 | 9  | [CUDA, ONNX_CUDA, PYTORCH_CUDA]   | []
+          550 | 5  | [CUDA, ONNX_WEBGPU, PYTORCH_CUDA] | ONNX uses WebGPU
+          470 | 8  | [ONNX_WEBGPU]                     | install 525 or newer
+          """)
+  void leavesOutWhatTheDriverOrTheCardCannotRun(
+      int driver, int capability, String libraries, String note) throws IOException {
+    CudaSupport support = new CudaSupport(driver, List.of(capability));
+    SetupPlan plan =
+        SetupPlan.of(Download.pinned(), "linux-x86_64", true, support, List.of("onnx", "pytorch"));
+
+    assertThat(plan.libraries().stream().map(GpuLibrary::name).sorted().toList())
+        .hasToString(libraries);
+    assertThat(plan.notes().toString()).contains(note);
   }
 
   /** A provider or a binding of another version would crash the node. */

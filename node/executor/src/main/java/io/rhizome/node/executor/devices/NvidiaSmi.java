@@ -30,6 +30,9 @@ final class NvidiaSmi implements GpuSource {
   private static final Pattern LINE =
       Pattern.compile("([^, ]+), (?:(\\d{1,9}), (\\d{1,9})|\\[[^,]*, \\[[^,]*), ([^,]*), (.*)");
 
+  /** Matches a UUID and the first number of a version. */
+  private static final Pattern VERSION = Pattern.compile("([^, ]+), (\\d{1,4})\\.[\\d.]+");
+
   private final Path program;
   private final Map<String, String> environment;
 
@@ -53,13 +56,37 @@ final class NvidiaSmi implements GpuSource {
   /** Queries the GPUs. Blocks for about 50 ms. An exception includes the driver's message. */
   @Override
   public List<Gpu> read() throws IOException, InterruptedException {
-    String output =
-        ProgramOutput.of(
-            new ProcessBuilder(
-                program.toString(),
-                "--query-gpu=uuid,memory.total,memory.free,utilization.gpu,name",
-                "--format=csv,noheader,nounits"));
+    String output = query("uuid,memory.total,memory.free,utilization.gpu,name");
     return visible(parse(output), environment.get("CUDA_VISIBLE_DEVICES"));
+  }
+
+  /** Queries the versions of the driver and of the visible cards. */
+  CudaSupport readSupport() throws IOException, InterruptedException {
+    List<String> uuids = read().stream().map(Gpu::uuid).toList();
+    return new CudaSupport(
+        majorVersions("driver_version", uuids).stream().findFirst().orElse(0),
+        majorVersions("compute_cap", uuids));
+  }
+
+  private List<Integer> majorVersions(String field, List<String> uuids)
+      throws InterruptedException {
+    try {
+      return query("uuid," + field)
+          .lines()
+          .map(line -> VERSION.matcher(line.strip()))
+          .filter(fields -> fields.matches() && uuids.contains(fields.group(1)))
+          .map(fields -> Integer.valueOf(fields.group(2)))
+          .toList();
+    } catch (IOException e) {
+      // An old driver refuses a query with a field that it does not know.
+      return List.of();
+    }
+  }
+
+  private String query(String fields) throws IOException, InterruptedException {
+    return ProgramOutput.of(
+        new ProcessBuilder(
+            program.toString(), "--query-gpu=" + fields, "--format=csv,noheader,nounits"));
   }
 
   /**

@@ -73,6 +73,30 @@ class NvidiaSmiTest {
   }
 
   @Test
+  void readsTheVersionsOfTheDriverAndOfTheVisibleCards() throws Exception {
+    String script =
+        """
+    case $1 in
+      *driver_version) echo 'GPU-1, %s' ;;
+      *compute_cap) %s ;;
+      *) echo 'GPU-1, 8192, 7680, 3, New'; echo 'GPU-2, 8192, 7680, 3, Old' ;;
+    esac
+    """;
+    Map<String, String> environment =
+        Map.of("PATH", directory.toString(), "CUDA_VISIBLE_DEVICES", "0");
+    write(script.formatted("570.86.16", "echo 'GPU-1, 12.0'; echo 'GPU-2, 6.1'"));
+    assertThat(CudaSupport.read(environment)).isEqualTo(new CudaSupport(570, List.of(12)));
+    write(script.formatted("470.256.02", "exit 2"));
+    assertThat(CudaSupport.read(environment)).isEqualTo(new CudaSupport(470, List.of()));
+  }
+
+  @Test
+  void skipsAMalformedEntryOfThePath() throws Exception {
+    write("true");
+    assertThat(NvidiaSmi.find(Map.of("PATH", "/no\0path:" + directory))).isPresent();
+  }
+
+  @Test
   void reportsTheDriversError() throws Exception {
     write("echo 'Failed to initialize NVML: Driver/library version mismatch'; exit 18");
 
