@@ -76,6 +76,7 @@ public final class Checkup {
     List<CheckResult> engines = EngineChecks.run(config, System.getenv());
     List<CheckResult> results = new ArrayList<>(engines);
     MachineChecks machine = new MachineChecks(ProgramAnswer::of);
+    FirewallAdvice.ofThisMachine(config).check(ProgramAnswer::of).ifPresent(results::add);
     results.add(machine.clock(Instant.now().truncatedTo(ChronoUnit.SECONDS)));
     results.add(machine.glibc(System.getProperty("os.name")));
     results.add(

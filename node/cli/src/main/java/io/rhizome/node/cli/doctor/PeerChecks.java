@@ -17,6 +17,7 @@ import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.checks.CheckResult;
+import io.rhizome.node.cli.checks.FirewallAdvice;
 import io.rhizome.node.core.cluster.join.AddressCalls;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;
@@ -250,9 +251,7 @@ final class PeerChecks implements AutoCloseable {
     return CheckResult.warning(
         REACH,
         named + " does not answer: " + why[0],
-        why.length > 1
-            ? why[1]
-            : "start that node, and let its firewall pass the port, TCP and UDP");
+        why.length > 1 ? why[1] : FirewallAdvice.ofThisMachine(config).forOutgoing(why[0]));
   }
 
   private List<CheckResult> askPeers(
@@ -316,14 +315,15 @@ final class PeerChecks implements AutoCloseable {
             "it needs the mesh port, and a peer that accepts this node"));
   }
 
-  private static CheckResult judge(
+  private CheckResult judge(
       Endpoint peer, Endpoint own, String protocol, boolean reached, String meanwhile) {
     return reached
         ? CheckResult.ok(CALL_BACK, "%s reaches %s by %s".formatted(peer, own, protocol))
         : CheckResult.warning(
             CALL_BACK,
             "%s cannot reach %s by %s".formatted(peer, own, protocol),
-            "let the firewall or router pass that port, or correct 'mesh.advertise'; until then, "
+            FirewallAdvice.ofThisMachine(config).forIncoming()
+                + ", or correct 'mesh.advertise'; until then, "
                 + meanwhile);
   }
 

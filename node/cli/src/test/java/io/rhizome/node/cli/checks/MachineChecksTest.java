@@ -50,6 +50,29 @@ class MachineChecksTest {
   }
 
   @Test
+  void explainsTheFirewallsOfWindowsAndMacOs() {
+    NodeConfig config = ConfigReport.withoutFile(dir, Map.of("RHIZOME_MESH_PORT", "7711")).config();
+    FirewallAdvice windows = new FirewallAdvice("Windows 11", config);
+    FirewallAdvice mac = new FirewallAdvice("Mac OS X", config);
+    FirewallAdvice linux = new FirewallAdvice("Linux", config);
+
+    assertThat(windows.check(answering(true, "Public").programs()).orElseThrow().remedy())
+        .contains(
+            "make it private", "TCP localport=\"7711,8000,8001", "UDP localport=\"7711,5353\"");
+    CheckResult atHome =
+        windows.check(answering(true, "Private\r\nPublic").programs()).orElseThrow();
+    assertThat(atHome.level()).hasToString("ok");
+    assertThat(atHome.summary()).contains("netsh");
+    assertThat(windows.check(command -> Optional.empty())).contains(atHome);
+    assertThat(mac.check(command -> Optional.empty()).orElseThrow().summary())
+        .contains("Local Network");
+    assertThat(mac.forOutgoing("No route to host: /192.168.1.9:7700")).contains("Local Network");
+    assertThat(mac.forOutgoing("Connection refused"))
+        .isEqualTo(linux.forOutgoing("No route to host"));
+    assertThat(linux.check(command -> Optional.empty())).isEmpty();
+  }
+
+  @Test
   void namesAnFfmpegThatIsTooOld() {
     Map.of(
             "4.4.2-0ubuntu0.22.04.1",
