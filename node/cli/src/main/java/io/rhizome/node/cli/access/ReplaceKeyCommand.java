@@ -22,13 +22,13 @@ import io.rhizome.node.features.quorum.VoterDirectory;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.text.ConfigException;
@@ -160,7 +160,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
     Resource resource = known.policy().resources().get(EnrollmentKind.NODE.key(old.nodeId()));
     if (resource == null) {
       throw new ConfigException(
-          "node %s is not admitted according to its local copy of policy"
+          "node %s is not enrolled according to its local copy of policy"
               .formatted(old.nodeId().shortName()));
     }
     Roster.Entry entry = EntryBody.parse(resource.key(), resource.body());

@@ -18,7 +18,7 @@ import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
-import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
@@ -110,8 +110,7 @@ final class TokenCreateCommand implements Callable<Integer> {
       claims.forEach(
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
-      RightsOptions.propose(
-          view,
+      view.propose(
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
       return JoinText.of(token.build());
@@ -160,7 +159,7 @@ final class TokenCreateCommand implements Callable<Integer> {
     spec.commandLine()
         .getErr()
         .println(
-            "token %s admits %d node(s) until %s%s; on the new machine: rhizome join TOKEN DIR%s"
+            "token %s enrolls %d node(s) until %s%s; on the new machine: rhizome join TOKEN DIR%s"
                 .formatted(
                     id,
                     uses,

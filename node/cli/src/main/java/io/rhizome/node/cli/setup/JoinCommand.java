@@ -12,6 +12,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.storage.NodeSealing;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.pairing.CodeRedeemer;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
@@ -20,9 +21,9 @@ import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.features.pairing.PairingCode;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.text.ConfigException;
@@ -416,7 +417,7 @@ public final class JoinCommand implements Callable<Integer> {
         Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
     if (!enrollments.isNode(identity.nodeId())) {
       throw new IOException(
-          "the mesh accepted the join but does not list this node as admitted; try again");
+          "the mesh accepted the join but does not list this node as enrolled; try again");
     }
     StateDirectory policy = StateDirectory.open(dir).in("policy");
     new EnrollmentFile(policy).save(enrollments);

@@ -6,6 +6,7 @@ import io.rhizome.node.Node;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.ConnectState;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -62,7 +63,7 @@ final class LocalNode implements AutoCloseable {
     }
     if (!Files.exists(directory.resolve(NodeConfig.FILE))) {
       throw new ConfigException(
-          "%s has no %s, so it is no node's directory".formatted(directory, NodeConfig.FILE));
+          "%s has no %s, so it is not a node's directory".formatted(directory, NodeConfig.FILE));
     }
     return new LocalNode(directory.resolve(NodeConfig.FILE), print);
   }

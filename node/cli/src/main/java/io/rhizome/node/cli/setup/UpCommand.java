@@ -6,17 +6,17 @@ import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.cli.checks.Checkup;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.features.support.OwnProcess;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -171,7 +171,7 @@ public final class UpCommand implements Callable<Integer> {
   private void requireFoundingMeant(Map<String, String> flags) {
     if (flags.containsKey("seeds")) {
       throw new ConfigException(
-          "there is no rhizome.yaml here, and seeds alone admit no node; join their mesh with: rhizome join TOKEN DIR");
+          "there is no rhizome.yaml here, and seeds alone enroll no node; join their mesh with: rhizome join TOKEN DIR");
     }
     if (!newMesh) {
       OtherNodes.ofThisUser().requireNone();
@@ -307,9 +307,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private static String readyLine(Node node) {
-    Instant now = Instant.now();
-    Instant started = ProcessHandle.current().info().startInstant().orElse(now);
-    double seconds = Duration.between(started, now).toMillis() / 1000.0;
+    // The process may be much older than this Java, because a restart replaces it in place.
+    double seconds = ManagementFactory.getRuntimeMXBean().getUptime() / 1000.0;
     return String.format(
         Locale.ROOT,
         "ready: node %s (%s) api %s http %s mesh %s after %.2f s",

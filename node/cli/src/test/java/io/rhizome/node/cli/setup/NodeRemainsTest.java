@@ -4,6 +4,7 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +59,7 @@ final class NodeRemainsTest {
 
     CliRun run = CliRun.of("leave", other.toString(), "--force");
 
-    assertThat(run.err()).contains("no node's directory");
+    assertThat(run.err()).contains("not a node's directory");
     assertThat(other).exists();
   }
 

@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.ClientStreamTracer;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -27,16 +28,33 @@ final class BackgroundCalls {
     link.onMessage(kind, message instanceof MessageLite proto ? proto.getSerializedSize() : 0);
   }
 
+  /** Counts a message when a connection takes it. A call that cannot connect sends none. */
+  private static ClientStreamTracer.Factory countSent(BackgroundTraffic link, Kind kind) {
+    return new ClientStreamTracer.Factory() {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new ClientStreamTracer() {
+          @Override
+          public void outboundMessageSent(int number, long wireBytes, long plainBytes) {
+            link.onMessage(kind, (int) Math.max(0, plainBytes));
+          }
+        };
+      }
+    };
+  }
+
   /** Counts the calls of one channel. */
   record Outbound(BackgroundTraffic link) implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      ClientCall<Q, R> call = next.newCall(method, options);
       Kind kind = Kind.of(method);
       if (kind == null) {
-        return call;
+        return next.newCall(method, options);
       }
+      ClientCall<Q, R> call =
+          next.newCall(method, options.withStreamTracerFactory(countSent(link, kind)));
       return new SimpleForwardingClientCall<>(call) {
         @Override
         public void start(Listener<R> listener, Metadata headers) {
@@ -50,24 +68,26 @@ final class BackgroundCalls {
               },
               headers);
         }
-
-        @Override
-        public void sendMessage(Q message) {
-          count(link, kind, message);
-          super.sendMessage(message);
-        }
       };
     }
   }
 
-  /** Counts the calls that the mesh port serves. */
+  /**
+   * Counts the calls that the mesh port serves. A call through another site's relay has crossed the
+   * link to that site.
+   */
   record Inbound(LinkTraffic traffic) implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       Kind kind = Kind.of(call.getMethodDescriptor());
       LinkTraffic.Counters link =
-          kind == null ? null : traffic.to(PeerIdentity.of(call)).orElse(null);
+          kind == null
+              ? null
+              : PeerIdentity.relayOf(call)
+                  .flatMap(traffic::to)
+                  .or(() -> traffic.to(PeerIdentity.of(call)))
+                  .orElse(null);
       if (kind == null || link == null) {
         return next.startCall(call, headers);
       }

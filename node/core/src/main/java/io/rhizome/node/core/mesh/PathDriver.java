@@ -13,6 +13,12 @@ import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
+import io.rhizome.node.core.mesh.paths.GossipAddresses;
+import io.rhizome.node.core.mesh.paths.PathFault;
+import io.rhizome.node.core.mesh.paths.PathRanking;
+import io.rhizome.node.core.mesh.paths.PathTable;
+import io.rhizome.node.core.mesh.paths.PeerPath;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,6 +149,22 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     table.onAnswerTime(nowNanos, connection.path().peer(), sentNanos);
     if (table.onAnswered(nowNanos, connection.path(), connection.madeNanos())) {
       reviewWithin(EVIDENCE_NANOS);
+    }
+  }
+
+  /** The time of a request includes its run, so a call of its own measures the way. */
+  void timeWayIfDue(PeerConnection connection) {
+    long sentNanos = nanos();
+    Way way = table.startTiming(sentNanos, connection.path());
+    if (way != null) {
+      PathProbe.run(
+          connection,
+          false,
+          fault -> {
+            if (fault == null) {
+              table.ways().onTimed(nanos(), view(), way, nanos() - sentNanos);
+            }
+          });
     }
   }
 
@@ -317,6 +339,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         connection,
         probe.padded(),
         fault -> {
+          connection.channel().shutdownNow();
           if (!probing.remove(connection)) {
             return;
           }
@@ -369,6 +392,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         connection,
         false,
         fault -> {
+          connection.channel().shutdownNow();
           if (fault == null) {
             onAnswered(connection, connection.madeNanos());
           } else if (table.works(path) && !table.hasWorkedSince(path, connection.madeNanos())) {

@@ -7,8 +7,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.core.mesh.PathReport;
-import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.paths.PathReport;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +72,7 @@ final class BrokenLinks {
                   .formatted(there, here, report.describeReason(view)),
               relays.isEmpty()
                   ? OPEN_PORTS
-                  : OPEN_PORTS + ", or those on the way via " + PeerPaths.namesOf(view, relays)));
+                  : OPEN_PORTS + ", or those on the path via " + PeerPaths.namesOf(view, relays)));
     }
     boolean hidden =
         view.member(view.self()).filter(self -> !self.relaying().dialsOutOnly()).isEmpty();

@@ -13,7 +13,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.node.core.mesh.MeshChannels;
-import io.rhizome.node.core.mesh.PathFault;
+import io.rhizome.node.core.mesh.paths.PathFault;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -24,7 +24,8 @@ record PathMetrics(
     implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
-    var peers = gauge("rhizome_path_peers", "Peers that are up, by the links on the way to them");
+    var peers =
+        gauge("rhizome_path_peers", "Peers that are up, by the number of links on their path");
     var failures = counter("rhizome_path_failures", "Times that a path in use began to fail");
     int[] counts = countPeersByLinks();
     for (int links = 0; links < counts.length; links++) {

@@ -67,7 +67,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
    * @param guard checks every proposal before it is replicated
    * @param scheduler the caller stops it after closing this store
    * @param nanoTime a clock that includes system sleep, such as {@link
-   *     io.rhizome.node.policy.ElapsedTime}
+   *     io.rhizome.node.policy.time.ElapsedTime}
    * @throws IOException if the directory cannot be used
    */
   public static AtomixPolicyStore start(

@@ -6,13 +6,13 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinStatement;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.node.protocol.Reason;
 import java.time.Instant;
 import java.util.List;
@@ -102,7 +102,7 @@ public final class JoinRules {
         || nodes.size() != 1
         || nodes.get(0).body() == null
         || nodes.get(0).expected() != Change.ABSENT) {
-      throw MeshRules.denied("a token admits one node at a time, and does nothing else");
+      throw MeshRules.denied("a token enrolls one node at a time, and does nothing else");
     }
     return nodes.get(0);
   }

@@ -7,7 +7,6 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
-import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
@@ -19,6 +18,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -248,7 +248,10 @@ public final class Revocations {
       saved = files.append(accepted);
       var unused = publish(accepted);
     }
-    log.info("took {} revocations that this node's policy did not have", accepted.size());
+    // A new node may get the mesh's old revocations just before its first policy.
+    if (policy.get().snapshot().version() > 0) {
+      log.info("took {} revocation(s) that this node's policy did not have", accepted.size());
+    }
     enrolled.filterAgain();
     listeners.forEach(listener -> listener.accept(Source.OTHER));
     return new Taken(accepted.size(), saved);

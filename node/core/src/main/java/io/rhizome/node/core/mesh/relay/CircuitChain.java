@@ -14,8 +14,8 @@ import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.node.core.mesh.RelayTicket;
+import io.rhizome.node.core.mesh.paths.PeerPaths;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -110,7 +110,7 @@ final class CircuitChain {
                     .withOption(MeshChannels.DIRECT_ONLY, dials)
                     .withOption(
                         MeshChannels.RELAY_RULE,
-                        relay -> "the next node of a way must be a neighbour")
+                        relay -> "the next node of a path must be a neighbour")
                     .withOption(MeshChannels.REPEATABLE, true))
             .whenComplete(
                 (response, error) -> {
