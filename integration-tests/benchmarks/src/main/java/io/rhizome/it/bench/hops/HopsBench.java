@@ -68,7 +68,8 @@ public final class HopsBench extends MeshBenchmark<MeshRow.Mesh> {
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     return List.of(
-        findings.reported("ring_slowdown", "ring.slowdown"),
+        // Without a longer path afterwards, the cut has missed the link in use.
+        findings.atLeast("ring_slowdown", 1.3, "ring.slowdown"),
         findings.reported("sim_gap_s", "sim-ring.gap_s"),
         findings.reported("moving_time_ratio", "moving.time_ratio"));
   }
