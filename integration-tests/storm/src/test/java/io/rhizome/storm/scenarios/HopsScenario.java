@@ -80,7 +80,6 @@ final class HopsScenario implements Scenario {
                 .contains(
                     "node-4; it lies behind node node-3", "node-5; it lies behind node node-3"));
     String status = mesh.tryToOperate(1, "status").out();
-    mesh.world().journal().note(status);
     assertThat(status)
         .containsPattern("PROBLEM\\s+critical +node-3 .*the path ends at node node-2")
         .containsPattern("warning +e +no node of site e");
@@ -117,11 +116,11 @@ final class HopsScenario implements Scenario {
     awaitTwoLinks(mesh, digits);
     String capped =
         "{kind: Site, name: a, spec: {tier: edge, region: r, residencyZone: eu, links: [%s]}}";
-    mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0.000001}, {to: e, monthlyCapGb: 9}"));
+    mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0}, {to: e, monthlyCapGb: 9}"));
     mesh.awaitOutput(3, "path to node-1: via node-4, node-5", "model", "explain", Digits.MODEL);
     mesh.apply(1, capped.formatted("{to: b, monthlyCapGb: 0}, {to: e, monthlyCapGb: 0}"));
-    mesh.awaitOutput(3, "monthly cap spent", "model", "explain", Digits.MODEL);
-    digits.classify(3, 0);
+    mesh.operate(5, "model", "load", Digits.MODEL);
+    mesh.awaitOutput(3, "node-1 .*monthly cap spent", "model", "explain", Digits.MODEL);
   }
 
   /** Gossip stays fast, so the lists promise what the way does not keep. */

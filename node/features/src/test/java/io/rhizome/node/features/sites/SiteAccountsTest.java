@@ -4,11 +4,14 @@ package io.rhizome.node.features.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.core.access.TestPolicy;
 import io.rhizome.node.core.mesh.LinkProfiles;
+import io.rhizome.node.core.mesh.RelayViews;
+import io.rhizome.node.core.mesh.link.ClosedLinks;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
@@ -108,6 +111,20 @@ final class SiteAccountsTest {
     assertThat(second.remainingGb()).isEqualTo(3);
     assertThat(office.remainingGb()).isEqualTo(3);
     assertThat(second.accounts.countsFor(office.id).getCountsList()).hasSize(1);
+  }
+
+  @Test
+  void aThirdSiteLearnsThatALinkIsSpent() {
+    Host ship = new Host(0);
+    Host office = new Host(3);
+    Member aboard = RelayViews.member(0, "ship");
+    Member ashore = RelayViews.member(2, "port");
+    ship.send(2, 10);
+    ship.tell(office);
+
+    ClosedLinks closed = office.accounts.closedLinks(RelayViews.view(aboard, ashore));
+    assertThat(closed.between(ashore, aboard)).isEqualTo(LinkState.CAP_SPENT);
+    assertThat(closed.between(aboard, RelayViews.member(3, "office"))).isEqualTo(LinkState.OPEN);
   }
 
   @Test
