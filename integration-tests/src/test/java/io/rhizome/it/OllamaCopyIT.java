@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
+import io.rhizome.store.FileTrees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -84,8 +85,10 @@ final class OllamaCopyIT {
         Files.copy(file, copy);
       }
     }
-    startOllama(1);
-    startOllama(2);
+    for (int i = 1; i <= 2; i++) {
+      urls.add("http://127.0.0.1:" + PortPlan.freeTcpPort());
+      startOllama(i, program());
+    }
     mesh.node(1).start("--set", "engines=" + ollama(1));
     // The limit leaves time to cut a copy.
     mesh.node(2).start("--set", "engines=" + ollama(2), "--set", "transfer.maxRate=30000000");
@@ -100,31 +103,40 @@ final class OllamaCopyIT {
     await(() -> mesh.tryToOperate(2, "engine", "ls").out().contains("Ollama"));
   }
 
-  private void startOllama(int i) throws IOException {
-    urls.add("http://127.0.0.1:" + PortPlan.freeTcpPort());
+  private void startOllama(int i, String program) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder(program(), "serve")
+        new ProcessBuilder(program, "serve")
             .redirectErrorStream(true)
             .redirectOutput(mesh.directory().resolve("ollama-" + i + ".log").toFile());
     builder
         .environment()
         .putAll(
             Map.of(
-                "HOME", mesh.directory().resolve("home-" + i).toString(),
-                "OLLAMA_HOST", ollama(i),
-                "OLLAMA_MODELS", models(i).toString(),
-                "OLLAMA_NO_CLOUD", "1",
-                "OLLAMA_CONTEXT_LENGTH", "256"));
+                "HOME",
+                mesh.directory().resolve("home-" + i).toString(),
+                "OLLAMA_HOST",
+                ollama(i),
+                "OLLAMA_MODELS",
+                models(i).toString(),
+                "OLLAMA_NO_CLOUD",
+                "1",
+                // A pull that turns to a public registry fails on this machine.
+                "HTTPS_PROXY",
+                ollama(i),
+                "OLLAMA_CONTEXT_LENGTH",
+                "256"));
     ollamas.add(builder.start());
+  }
+
+  private static void kill(Process ollama) {
+    List<ProcessHandle> runners = ollama.descendants().toList();
+    ollama.destroyForcibly().onExit().join();
+    runners.forEach(ProcessHandle::destroyForcibly);
   }
 
   @AfterAll
   void stop() {
-    for (Process ollama : ollamas) {
-      List<ProcessHandle> runners = ollama.descendants().toList();
-      ollama.destroyForcibly().onExit().join();
-      runners.forEach(ProcessHandle::destroyForcibly);
-    }
+    ollamas.forEach(OllamaCopyIT::kill);
     if (mesh != null) {
       mesh.close();
     }
@@ -250,6 +262,94 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
 
     assertThat(mesh.tryToOperate(2, "model", "load", name).err()).contains("MiB to spare");
     assertThat(fetchedBytes()).isEqualTo(before);
+  }
+
+  @Test
+  @Order(7)
+  void eachTensorTravelsOnceAndNoneForMlxReachesAPc() throws Exception {
+    copyTensors("old", "0.24");
+  }
+
+  /** A file in the place of the directory fails as the colon does on Windows. */
+  @Test
+  @Order(8)
+  void anOllamaThatCannotStoreANameWithAPortFetchesNothing() throws Exception {
+    String name = create(1, "refused:1b");
+    Path obstacle = models(2).resolve("manifests/127.0.0.1:1");
+    FileTrees.delete(obstacle);
+    Files.createFile(obstacle);
+    long before = fetchedBytes();
+
+    assertThat(mesh.tryToOperate(2, "model", "load", name).err())
+        .contains("Ollama 0.24", "update Ollama to 0.40");
+    assertThat(fetchedBytes()).isEqualTo(before);
+    Files.delete(obstacle);
+  }
+
+  /** Updates the second Ollama in place, to the server that {@code .ci/build-ollama} builds. */
+  @Test
+  @Order(9)
+  void modelsTravelToAndFromANewOllama() throws Exception {
+    String newOllama = System.getenv().getOrDefault("RHIZOME_NEW_OLLAMA", "");
+    Assumptions.assumeFalse(newOllama.isEmpty(), "it needs RHIZOME_NEW_OLLAMA");
+    String kept = create(2, "kept:1b");
+    kill(ollamas.get(1));
+    startOllama(2, newOllama);
+    await(() -> digest(ollama(2), kept).isPresent());
+
+    String created = create(2, "created:1b");
+    assertThat(models(2).resolve("manifests/registry.ollama.ai/library/created")).doesNotExist();
+    copy(kept, 1);
+    copy(created, 1);
+    assertThat(send("POST", ollama(1) + "/api/generate", named(created)).body())
+        .contains("\"done\":true");
+
+    ObjectNode list = JSON.createObjectNode().put("model", "listed:1b");
+    list.putArray("list").add(created);
+    assertThat(send("POST", ollama(2) + "/api/create", list.toString()).body()).contains("success");
+    copy("listed:1b", 1);
+
+    byte[] projector = Arrays.copyOf(new byte[] {'G', 'G', 'U', 'F', 3}, 3 << 20);
+    install(1, "127.0.0.1:2/team/large", withLayer("projector", projector, projector.length));
+    copy("127.0.0.1:2/team/large:latest", 2);
+    assertThat(blob(2, projector)).hasBinaryContent(projector);
+    copyTensors("new", "0.40");
+    assertThat(names(ollama(2) + "/api/tags")).noneMatch(tag -> tag.contains("arriving"));
+  }
+
+  /** Offers the second Ollama a model of tensors: first for MLX, then for a runner that it has. */
+  private void copyTensors(String word, String release) throws Exception {
+    byte[] tensor = Arrays.copyOf(word.getBytes(StandardCharsets.UTF_8), 2 << 20);
+    ObjectNode manifest = withLayer("tensor", tensor, tensor.length);
+    String repository = "127.0.0.1:2/team/" + word;
+    install(1, repository + "-mlx", manifest);
+    install(1, repository, manifest.put("runner", "llamacpp"));
+    await(() -> digest(node(2), repository + "-mlx:latest").isPresent());
+    long before = fetchedBytes();
+
+    assertThat(mesh.tryToOperate(2, "model", "load", repository + "-mlx:latest").err())
+        .contains("for MLX", "Ollama " + release);
+    assertThat(fetchedBytes()).isEqualTo(before);
+
+    copy(repository + ":latest", 2);
+    assertThat(fetchedBytes() - before).isEqualTo(tensor.length);
+    assertThat(blob(2, tensor)).hasBinaryContent(tensor);
+  }
+
+  /** Creates a variant of the model in one Ollama, and waits until the other node knows it. */
+  private String create(int i, String name) throws Exception {
+    ObjectNode body =
+        JSON.createObjectNode().put("model", name).put("from", MODEL).put("system", name);
+    assertThat(send("POST", ollama(i) + "/api/create", body.toString()).body()).contains("success");
+    await(() -> digest(node(3 - i), name).isPresent());
+    return name;
+  }
+
+  /** Copies a model into one Ollama without loading it. */
+  private void copy(String name, int to) throws Exception {
+    await(() -> digest(node(to), name).isPresent());
+    assertThat(send("POST", node(to) + "/api/pull", named(name)).body()).contains("success");
+    assertThat(digest(ollama(1), name)).isPresent().isEqualTo(digest(ollama(2), name));
   }
 
   /** Starts a registry that has only this manifest, and nothing while that is empty. */

@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The parts of Ollama that a copy between peers needs: its lists, its directory, and a pull from a
- * registry on loopback. Each model has one layer. It answers no chat, and keeps no part of an
- * interrupted pull.
+ * The parts of Ollama 0.40 that a copy between peers needs: its lists, its directory, and a pull
+ * from a registry on loopback. Each model has one layer. It answers no chat, and keeps no part of
+ * an interrupted pull.
  */
 public final class Ollama {
   public static final int PORT = 11_434;
@@ -53,10 +53,9 @@ public final class Ollama {
     Digest digest = Digest.sha256(weights);
     String manifest =
         "{\"layers\":[{\"digest\":\"sha256:%s\",\"size\":%d}]}".formatted(digest, weights.length);
-    Path file = directory.resolve("manifests/registry.ollama.ai/library/" + name.replace(':', '/'));
-    Files.createDirectories(file.getParent());
-    Files.writeString(file, manifest);
+    Digest id = Digest.sha256(manifest.getBytes(StandardCharsets.UTF_8));
     Files.createDirectories(directory.resolve("blobs"));
+    Files.writeString(directory.resolve("blobs/sha256-" + id), manifest);
     Files.write(directory.resolve("blobs/sha256-" + digest), weights);
     manifests.put(name, manifest);
   }
@@ -104,7 +103,7 @@ public final class Ollama {
       JsonNode body = JSON.readTree(request.contentUtf8());
       String model = body.path("model").asText();
       return switch (request.path()) {
-        case "/api/version" -> json("{\"version\":\"0.24.0\"}");
+        case "/api/version" -> json("{\"version\":\"0.40.4\"}");
         case "/api/ps" -> json("{\"models\":[]}");
         case "/v1/models" -> list("data", "{\"id\":\"%s\",\"owned_by\":\"library\"}");
         case "/api/tags" ->

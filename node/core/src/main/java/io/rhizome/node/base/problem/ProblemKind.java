@@ -27,7 +27,7 @@ public enum ProblemKind {
       "an attached engine has been unreachable, silent, locked or stuck for 5 s, or loading for 15 minutes; critical if no other engine serves one of its models"),
   VERSION_CONFLICT(
       Severity.WARNING,
-      "two different models have the same name and version, or engines have different weights under one name"),
+      "two different models have the same name and version, or engines have different weights under one name; only a notice for [MLX beside GGUF](ollama.md#a-mac-beside-a-pc)"),
   OLLAMA_UNREADABLE(
       Severity.WARNING,
       "a peer asked for a model of the node's Ollama, whose [files](ollama.md#ollama-under-its-own-account) the node cannot read"),

@@ -20,6 +20,11 @@ public record ModelOrigin(@Nullable Weights weights, long createdSeconds, String
     return new ModelOrigin(weights, 0, "");
   }
 
+  /** Returns whether Ollama runs the weights with MLX. */
+  public boolean isMlx() {
+    return weights != null && weights.source() == Weights.Source.OLLAMA_MLX;
+  }
+
   public boolean isRemote() {
     return !remoteHost.isEmpty();
   }

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /**
  * The identity of a model's weights, as far as its engine tells it. Equal values stand for the same
- * weights. Values of different sources say nothing about each other.
+ * weights. Values of different kinds of engine say nothing about each other.
  *
  * @param digest {@value #DIGITS} hexadecimal digits in lower case
  */
@@ -31,12 +31,23 @@ public record Weights(Source source, String digest) {
     /** The publisher, architecture and quantization that LM Studio lists. */
     LM_STUDIO(5),
     /** The manifest of a model in the mesh's own store. */
-    STORED(6);
+    STORED(6),
+    /** As {@link #OLLAMA}, for a model that Ollama runs with MLX, as it prefers to on a Mac. */
+    OLLAMA_MLX(7);
 
     final int code;
 
     Source(int code) {
       this.code = code;
+    }
+
+    public boolean isOllama() {
+      return this == OLLAMA || this == OLLAMA_MLX;
+    }
+
+    /** Returns whether digests of the two sources can be compared. */
+    public boolean comparesWith(Source other) {
+      return this == other || (isOllama() && other.isOllama());
     }
 
     String label() {
@@ -59,7 +70,9 @@ public record Weights(Source source, String digest) {
 
   /** Returns whether the other weights are known to differ from these. */
   public boolean conflictsWith(Weights other) {
-    return source == other.source && source != Source.DIRECTORY && !digest.equals(other.digest);
+    return source.comparesWith(other.source)
+        && source != Source.DIRECTORY
+        && !digest.equals(other.digest);
   }
 
   /** The form in headers and messages, such as {@code ollama:a80c4f17acd55265}. */

@@ -56,7 +56,8 @@ final class EngineWeights {
     // Other nodes know only the weights that this node has chosen among its own.
     for (Residency held : store.engines().size() < 2 ? List.<Residency>of() : advertised) {
       SortedMap<String, ModelOrigin> own = ownOrigins(held.model());
-      if (new WeightsChoice(own.values()).hasConflict()) {
+      WeightsChoice choice = new WeightsChoice(own.values());
+      if (choice.hasConflict()) {
         SortedMap<String, List<String>> places = new TreeMap<>();
         own.forEach(
             (url, origin) ->
@@ -66,7 +67,7 @@ final class EngineWeights {
                             origin, inPlaceOf(held.model(), origin).isEmpty()),
                         first -> new ArrayList<>())
                     .add(url));
-        problems.add(WeightsConflicts.problem(held.model(), places));
+        problems.add(WeightsConflicts.problem(held.model(), choice, places));
       }
     }
     return problems;

@@ -47,9 +47,18 @@ final class WeightsChoice {
     return weights == null
         ? Optional.empty()
         : ranked.stream()
-            .filter(other -> other.source() == weights.source())
+            .filter(other -> other.source().comparesWith(weights.source()))
             .findFirst()
             .filter(weights::conflictsWith);
+  }
+
+  /** Returns whether the only difference is that some Ollamas use MLX, which no pull would end. */
+  boolean differsOnlyByRunner() {
+    return ranked.stream()
+        .noneMatch(
+            one ->
+                ranked.stream()
+                    .anyMatch(other -> one.source() == other.source() && one.conflictsWith(other)));
   }
 
   boolean hasConflict() {

@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
@@ -107,7 +108,7 @@ final class WeightsConflicts {
                                   describe(origin, inPlaceOf(model, origin).isEmpty()),
                                   first -> new ArrayList<>())
                               .add(PeerPaths.nameOf(members, node)));
-              return problem(model, places);
+              return problem(model, Objects.requireNonNull(choices.get(model)), places);
             })
         .toList();
   }
@@ -118,21 +119,31 @@ final class WeightsConflicts {
   }
 
   /** Returns the problem of a model, from the nodes or engines that have each of its weights. */
-  static Problem problem(String model, Map<String, List<String>> places) {
+  static Problem problem(String model, WeightsChoice choice, Map<String, List<String>> places) {
+    String listed =
+        places.entrySet().stream()
+            .limit(MAX_NAMED_WEIGHTS)
+            .map(
+                each ->
+                    each.getKey()
+                        + " at "
+                        + EngineOutages.join(each.getValue().stream().sorted().toList()))
+            .collect(Collectors.joining("; "));
+    if (choice.differsOnlyByRunner()) {
+      return ProblemKind.VERSION_CONFLICT
+          .of(
+              model,
+              "",
+              "Ollama has %s as MLX on some machines and as GGUF on others, so an answer that breaks off cannot move between them: %s"
+                  .formatted(model, listed),
+              "chats use all of them, so nothing needs doing; for the same weights everywhere, delete those for MLX, and run `rhizome model load %s --on MACHINE`"
+                  .formatted(model))
+          .withSeverity(Severity.INFO);
+    }
     return ProblemKind.VERSION_CONFLICT.of(
         model,
         "",
-        "engines have different weights as %s: %s"
-            .formatted(
-                model,
-                places.entrySet().stream()
-                    .limit(MAX_NAMED_WEIGHTS)
-                    .map(
-                        each ->
-                            each.getKey()
-                                + " at "
-                                + EngineOutages.join(each.getValue().stream().sorted().toList()))
-                    .collect(Collectors.joining("; "))),
+        "engines have different weights as %s: %s".formatted(model, listed),
         "give all of them the same weights, for example with `ollama pull` on each machine, or attach one kind under another name");
   }
 }

@@ -370,6 +370,29 @@ class EngineRegistryTest {
     assertThat(engines.weightsProblems()).isEmpty();
   }
 
+  @Test
+  void onlyNotesMlxBesideGgufButKeepsTheirEmbeddingsApart() throws Exception {
+    EngineRegistry engines = engines();
+    attach(engines, ollama('1', 200, ",\"details\":{\"runner\":\"mlx\"}", new AtomicBoolean()));
+    members = membersWith(List.of(ofPeer('2')));
+    engines.tick();
+
+    assertThat(ask(engines, "hi")).isEqualTo("chunk weights 1");
+    assertThat(embed(engines)).startsWith("REFUSED");
+    assertThat(engines.weightsProblems())
+        .singleElement()
+        .satisfies(
+            problem -> {
+              assertThat(problem.severity().label()).isEqualTo("info");
+              assertThat(problem.summary()).contains("as MLX on some machines", "ollama-mlx:1111");
+            });
+
+    // A node of 0.5 does not say that its weights are for MLX.
+    members = membersWith(List.of(ofPeer('1')));
+    engines.tick();
+    assertThat(engines.weightsProblems()).isEmpty();
+  }
+
   private static Residency ofPeer(char digit) {
     Weights weights = new Weights(Weights.Source.OLLAMA, String.valueOf(digit).repeat(16));
     return EngineResidency.of(

@@ -7,7 +7,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
-import io.rhizome.node.core.engines.Weights;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,9 +34,7 @@ record Holder(Member member, String model, ModelOrigin origin) {
   }
 
   private static boolean isOfOllama(Residency held) {
-    return EngineResidency.weights(held)
-        .filter(weights -> weights.source() == Weights.Source.OLLAMA)
-        .isPresent();
+    return EngineResidency.weights(held).filter(weights -> weights.source().isOllama()).isPresent();
   }
 
   static String names(List<Holder> holders) {

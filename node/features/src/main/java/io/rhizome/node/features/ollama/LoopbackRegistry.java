@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.util.NetUtil;
@@ -24,6 +25,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A registry on loopback from which Ollama pulls one model. It exists only during that copy, and
@@ -31,6 +33,10 @@ import java.util.regex.Pattern;
  *
  * <p>Ollama asks for up to 16 parts of a layer at once. They wait in a queue, and the copy's thread
  * sends one after the other. Thread-safe.
+ *
+ * <p>Ollama pulls a model of tensors in another way. It reads each layer twice unless it is
+ * redirected to another address, so the registry opens a second port. It also gives up a response
+ * that stalls for 10 s, so such a response begins only when its turn has come.
  */
 final class LoopbackRegistry implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
@@ -46,18 +52,25 @@ final class LoopbackRegistry implements AutoCloseable {
   private final BlockingQueue<Optional<Part>> waiting = new LinkedBlockingQueue<>();
 
   /**
-   * A response whose head is sent, and whose body is due.
+   * A response whose body is due.
    *
    * @param end the offset after the last byte
-   * @param ranged false if Ollama asked for the whole layer, which it mostly does only for the head
+   * @param mayHangUp true if Ollama probably wants only the head
+   * @param unsentHead the head, if it is due too
    */
-  record Part(Layer layer, long start, long end, boolean ranged, HttpResponseWriter body) {}
+  record Part(
+      Layer layer,
+      long start,
+      long end,
+      boolean mayHangUp,
+      @Nullable ResponseHeaders unsentHead,
+      HttpResponseWriter body) {}
 
   /** Starts the registry. Blocks until it listens. */
   LoopbackRegistry(OllamaManifest manifest, EventLoops loops) {
     this.manifest = manifest;
     this.repository = ArrivingCopies.PREFIX + loops.runtime().newId() + "/model";
-    server =
+    ServerBuilder builder =
         Server.builder()
             .http(new InetSocketAddress(NetUtil.LOCALHOST4, 0))
             .workerGroup(loops.group(), false)
@@ -68,8 +81,11 @@ final class LoopbackRegistry implements AutoCloseable {
             .requestTimeoutMillis(0)
             .maxNumConnections(MAX_WAITING)
             .service("/v2/" + repository + "/manifests/latest", (ctx, request) -> manifest())
-            .service("/v2/" + repository + "/blobs/{digest}", this::layer)
-            .build();
+            .service("/v2/" + repository + "/blobs/{digest}", this::layer);
+    if (manifest.hasTensors()) {
+      builder.http(new InetSocketAddress(NetUtil.LOCALHOST4, 0));
+    }
+    server = builder.build();
     server.start().join();
   }
 
@@ -96,6 +112,9 @@ final class LoopbackRegistry implements AutoCloseable {
     if (layer == null) {
       return HttpResponse.of(HttpStatus.NOT_FOUND);
     }
+    if (manifest.hasTensors() && ctx.query() == null) {
+      return redirectToOtherPort(ctx);
+    }
     Matcher range = RANGE.matcher(request.headers().get(HttpHeaderNames.RANGE, ""));
     boolean ranged = range.matches();
     long start = ranged ? Long.parseLong(range.group(1)) : 0;
@@ -117,13 +136,26 @@ final class LoopbackRegistry implements AutoCloseable {
           HttpHeaderNames.CONTENT_RANGE, "bytes " + start + "-" + (end - 1) + "/" + layer.bytes());
     }
     HttpResponseWriter response = HttpResponse.streaming();
-    response.write(head.build());
     if (ctx.method() == HttpMethod.HEAD) {
+      response.write(head.build());
       response.close();
+    } else if (manifest.hasTensors()) {
+      waiting.add(Optional.of(new Part(layer, start, end, false, head.build(), response)));
     } else {
-      waiting.add(Optional.of(new Part(layer, start, end, ranged, response)));
+      response.write(head.build());
+      waiting.add(Optional.of(new Part(layer, start, end, !ranged, null, response)));
     }
     return response;
+  }
+
+  private HttpResponse redirectToOtherPort(ServiceRequestContext ctx) {
+    int other =
+        server.activePorts().keySet().stream()
+            .mapToInt(InetSocketAddress::getPort)
+            .filter(port -> port != ctx.localAddress().getPort())
+            .findFirst()
+            .orElseThrow();
+    return HttpResponse.ofRedirect("http://" + HOST + ":" + other + ctx.path() + "?redirected");
   }
 
   /** Blocks until Ollama asks for a part. Returns nothing after {@link #endRequests}. */

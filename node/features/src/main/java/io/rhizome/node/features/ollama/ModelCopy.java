@@ -13,13 +13,13 @@ import io.rhizome.node.features.engines.probe.ArrivingCopies;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a {@link
@@ -30,8 +30,11 @@ final class ModelCopy {
   /** Smaller layers are uploaded, because Ollama's pull takes a second for each layer. */
   private static final int MAX_UPLOAD_BYTES = 1 << 20;
 
-  /** The most models that are asked for Ollama's directory. Its cloud models name none. */
-  private static final int MAX_SHOWN = 4;
+  /** A name with a port, like that of a pull. No model has it. */
+  private static final String TRIAL_NAME = "127.0.0.1:1/" + ArrivingCopies.PREFIX + "trial/model";
+
+  /** The releases before 0.33, which download weights for MLX even if they cannot run them. */
+  private static final Pattern TAKES_ANY_WEIGHTS = Pattern.compile("0\\.([12]?\\d|3[0-2])\\..*");
 
   /** The time in which Ollama hangs up if it wants only the head of a response. */
   private static final long HANG_UP_MILLIS = 250;
@@ -73,6 +76,11 @@ final class ModelCopy {
   }
 
   void run(LastStep last) throws ModelException, InterruptedException {
+    if (manifest.needsMlx()
+        && !PeerCopies.PREFERS_MLX
+        && TAKES_ANY_WEIGHTS.matcher(OllamaApi.await(api.version())).matches()) {
+      throw lacksMlx();
+    }
     for (Layer layer : manifest.layers()) {
       if (OllamaApi.await(api.hasLayer(layer.digest())) || uploadIfSmall(layer)) {
         progress.set(layer.digest(), layer.bytes(), layer.bytes());
@@ -85,6 +93,9 @@ final class ModelCopy {
         if (pulls < MAX_PULLS && joinedCancelledDownload(answer)) {
           continue;
         }
+        if (!answer.isOk() && answer.error().contains("MLX")) {
+          throw lacksMlx();
+        }
         OllamaApi.await(OllamaApi.requireOk(answer));
         try {
           last.run(registry.modelName());
@@ -94,6 +105,31 @@ final class ModelCopy {
         return;
       }
     }
+  }
+
+  /**
+   * Before 0.40, Ollama makes a directory of a registry's host and port, and Windows forbids the
+   * colon. A pull finds that out after its last layer. A copy of a missing model does so at once,
+   * because it makes the directory first. Ollama removes that directory at its next deletion.
+   */
+  static void requireNamesWithPorts(OllamaApi api) throws ModelException, InterruptedException {
+    try {
+      OllamaApi.await(api.copy(TRIAL_NAME + ":from", TRIAL_NAME + ":to"));
+    } catch (ModelException e) {
+      if (String.valueOf(e.getMessage()).contains("mkdir ")) {
+        throw new ModelException(
+            ModelException.Code.LOCAL_FAULT,
+            "Ollama %s cannot store a peer's model (%s); on Windows, update Ollama to 0.40 or newer"
+                .formatted(OllamaApi.await(api.version()), e.getMessage()));
+      }
+    }
+  }
+
+  private ModelException lacksMlx() throws ModelException, InterruptedException {
+    return new ModelException(
+        ModelException.Code.LOCAL_FAULT,
+        "the peer has this model for MLX, as on a Mac, which Ollama %s on this machine does not run; `rhizome model pull` gets this machine's own form from the registry"
+            .formatted(OllamaApi.await(api.version())));
   }
 
   /** In Ollama 0.24, a pull just after a cancelled one can end with that one's error. */
@@ -111,7 +147,8 @@ final class ModelCopy {
   }
 
   private boolean uploadIfSmall(Layer layer) throws ModelException, InterruptedException {
-    if (layer.bytes() > MAX_UPLOAD_BYTES) {
+    // Ollama pulls small tensors quickly, and may yet refuse them.
+    if (layer.bytes() > MAX_UPLOAD_BYTES || manifest.hasTensors()) {
       return false;
     }
     List<ByteString> ranges = new ArrayList<>();
@@ -155,19 +192,11 @@ final class ModelCopy {
     }
   }
 
-  /**
-   * Returns the room on Ollama's disk, or {@link Long#MAX_VALUE} if it is unknown. Ollama names its
-   * directory only in the Modelfile of a model that it has.
-   */
+  /** Returns the room on Ollama's disk, or {@link Long#MAX_VALUE} if it is unknown. */
   private long spareBytes() throws ModelException, InterruptedException {
-    for (String name : OllamaApi.await(api.names()).stream().limit(MAX_SHOWN).toList()) {
-      Optional<OllamaDirectory> directory =
-          OllamaDirectory.of(OllamaApi.await(api.modelfile(name).exceptionally(failure -> "")));
-      if (directory.isPresent()) {
-        return directory.get().spareBytes().orElse(Long.MAX_VALUE);
-      }
-    }
-    return Long.MAX_VALUE;
+    return OllamaDirectory.ask(api, OllamaApi.await(api.tags()))
+        .map(directory -> directory.spareBytes().orElse(Long.MAX_VALUE))
+        .orElse(Long.MAX_VALUE);
   }
 
   private void requireRoom(long spareBytes) throws ModelException, InterruptedException {
@@ -188,10 +217,10 @@ final class ModelCopy {
 
   private void send(LoopbackRegistry.Part part) throws ModelException, InterruptedException {
     HttpResponseWriter body = part.body();
-    if (!part.ranged()) {
+    if (part.mayHangUp()) {
       var unused = succeeds(body.whenComplete(), HANG_UP_MILLIS, TimeUnit.MILLISECONDS);
     }
-    if (!body.isOpen()) {
+    if (!body.isOpen() || (part.unsentHead() != null && !body.tryWrite(part.unsentHead()))) {
       return;
     }
     reader.read(

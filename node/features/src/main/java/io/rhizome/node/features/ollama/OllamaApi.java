@@ -17,7 +17,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The calls of Ollama's management API, as of its release 0.24. Thread-safe; does not block. */
+/**
+ * The calls of Ollama's management API, as of its releases 0.24 to 0.40. Thread-safe; does not
+ * block.
+ */
 record OllamaApi(AttachedOllama ollama, NodeRuntime runtime) {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -49,17 +52,30 @@ record OllamaApi(AttachedOllama ollama, NodeRuntime runtime) {
     return call("POST", "/api/copy", body, LIMIT).thenAccept(json -> {});
   }
 
+  /** Returns a model's Modelfile; empty if Ollama cannot describe the model. */
   CompletableFuture<String> modelfile(String name) {
-    return call("POST", "/api/show", named(name), LIMIT)
-        .thenApply(json -> json.path("modelfile").asText());
+    return send("POST", "/api/show", bytes(named(name)), LIMIT)
+        .thenApply(answer -> answer.json().path("modelfile").asText());
+  }
+
+  /** Returns the entries of {@code /api/tags}. */
+  CompletableFuture<List<JsonNode>> tags() {
+    return get("/api/tags").thenApply(json -> json.path("models").valueStream().toList());
   }
 
   CompletableFuture<List<String>> names() {
-    return send("GET", "/api/tags", new byte[0], LIMIT)
-        .thenCompose(OllamaApi::requireOk)
-        .thenApply(
-            json ->
-                json.path("models").valueStream().map(tag -> tag.path("name").asText()).toList());
+    return tags().thenApply(tags -> tags.stream().map(tag -> tag.path("name").asText()).toList());
+  }
+
+  /** Returns Ollama's release, such as {@code 0.40.4}. */
+  CompletableFuture<String> version() {
+    return get("/api/version")
+        .thenApply(json -> json.path("version").asText())
+        .thenApply(text -> text.matches("[\\w.+-]{1,32}") ? text : "of an unknown release");
+  }
+
+  private CompletableFuture<JsonNode> get(String path) {
+    return send("GET", path, new byte[0], LIMIT).thenCompose(OllamaApi::requireOk);
   }
 
   CompletableFuture<Boolean> hasLayer(String digest) {

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.ollama;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.features.engines.probe.ModelOrigins;
+import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import java.io.EOFException;
 import java.io.IOException;
@@ -12,12 +15,15 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,6 +32,37 @@ record OllamaDirectory(Path models) {
   /** The line of a Modelfile that names the weights. */
   private static final Pattern FROM =
       Pattern.compile("^FROM (.+)[/\\\\]blobs[/\\\\]sha256-[0-9a-f]{64}$", Pattern.MULTILINE);
+
+  /** The most models that are asked for the directory. */
+  private static final int MAX_SHOWN = 4;
+
+  /** Asks Ollama for its directory. Only the Modelfile of a GGUF model on its own disk names it. */
+  static Optional<OllamaDirectory> ask(OllamaApi api, List<JsonNode> tags)
+      throws ModelException, InterruptedException {
+    for (JsonNode tag :
+        tags.stream()
+            .filter(each -> !ModelOrigins.isMlx(each) && !each.has("remote_host"))
+            .limit(MAX_SHOWN)
+            .toList()) {
+      Optional<OllamaDirectory> directory =
+          of(OllamaApi.await(api.modelfile(tag.path("name").asText())));
+      if (directory.isPresent()) {
+        return directory;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the directory that an Ollama would use with the node's account and environment. */
+  static OllamaDirectory ofThisUser() {
+    String configured = System.getenv().getOrDefault("OLLAMA_MODELS", "").replace("\"", "").strip();
+    Path usual = Path.of(System.getProperty("user.home"), ".ollama", "models");
+    try {
+      return new OllamaDirectory(configured.isEmpty() ? usual : Path.of(configured));
+    } catch (InvalidPathException e) {
+      return new OllamaDirectory(usual);
+    }
+  }
 
   /** Finds the directory by the Modelfile that {@code /api/show} gives for a model. */
   static Optional<OllamaDirectory> of(String modelfile) {
@@ -39,17 +76,41 @@ record OllamaDirectory(Path models) {
     }
   }
 
-  /** Reads a manifest, and checks that its layers can be opened. */
-  OllamaManifest manifest(OllamaName name) throws IOException, ModelException {
-    OllamaManifest manifest;
-    try (InputStream file = Files.newInputStream(name.manifestIn(models))) {
-      manifest =
-          OllamaManifest.parse(ByteString.copyFrom(file.readNBytes(OllamaManifest.MAX_BYTES + 1)));
+  /**
+   * Reads the manifest with an ID, and checks that its layers can be opened. Since 0.40, Ollama
+   * stores a manifest as a blob. The file under the model's name is then missing, or is another
+   * manifest for a downgrade. Models of earlier releases stay under their names.
+   *
+   * @return empty if the directory has that manifest in neither place
+   * @throws ModelException if the manifest has an unknown form
+   */
+  Optional<OllamaManifest> manifest(OllamaName name, Digest id) throws IOException, ModelException {
+    var unused = Files.readAttributes(models, BasicFileAttributes.class);
+    Optional<ByteString> bytes =
+        readIfIs(id, () -> models.resolve("blobs").resolve("sha256-" + id));
+    if (bytes.isEmpty()) {
+      bytes = readIfIs(id, () -> name.manifestIn(models));
     }
+    if (bytes.isEmpty()) {
+      return Optional.empty();
+    }
+    OllamaManifest manifest = OllamaManifest.parse(bytes.get());
     for (OllamaManifest.Layer layer : manifest.layers()) {
       FileChannel.open(path(layer)).close();
     }
-    return manifest;
+    return Optional.of(manifest);
+  }
+
+  /** Reads a file if it has this digest. On Windows, a name with a port has no path. */
+  private static Optional<ByteString> readIfIs(Digest id, Supplier<Path> path) throws IOException {
+    try (InputStream file = Files.newInputStream(path.get())) {
+      byte[] bytes = file.readNBytes(OllamaManifest.MAX_BYTES);
+      return Digest.sha256(bytes).equals(id)
+          ? Optional.of(ByteString.copyFrom(bytes))
+          : Optional.empty();
+    } catch (NoSuchFileException | InvalidPathException e) {
+      return Optional.empty();
+    }
   }
 
   ByteBuffer read(OllamaManifest.Layer layer, long offset, int length) throws IOException {

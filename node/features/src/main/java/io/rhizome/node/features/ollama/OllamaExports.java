@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.ollama;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
@@ -8,9 +9,14 @@ import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.models.download.SharedTransfers;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
+import io.rhizome.store.Digest;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,7 +42,7 @@ final class OllamaExports {
 
   /** The latest model whose files could not be read. */
   private record Unreadable(
-      String model, OllamaName name, OllamaDirectory directory, Problem problem) {}
+      String model, OllamaName name, Digest id, OllamaDirectory directory, Problem problem) {}
 
   OllamaExports(LocalOllamas ollamas, SharedTransfers transfers) {
     this.ollamas = ollamas;
@@ -47,28 +53,70 @@ final class OllamaExports {
   Export open(NodeId asker, String model) throws ModelException, InterruptedException {
     LocalOllamas.Held held = requireAllowed(asker, model);
     OllamaName name = OllamaName.parse(held.model().ownName());
-    OllamaDirectory directory =
-        OllamaDirectory.of(OllamaApi.await(held.api().modelfile(held.model().ownName())))
-            .orElseThrow(
-                () ->
-                    new ModelException(
-                        ModelException.Code.NOT_FOUND, "Ollama names no file of " + name));
-    OllamaManifest manifest;
-    try {
-      manifest = directory.manifest(name);
-    } catch (IOException e) {
-      throw cannotRead(model, name, directory, e);
-    }
-    if (!manifest.is(held.model().origin().weights())) {
-      throw new ModelException(
-          ModelException.Code.UNAVAILABLE, name + " has just changed in Ollama; try again");
-    }
+    Export export = find(model, name, held);
     if (open.size() >= MAX_OPEN) {
       open.clear();
     }
-    Export export = new Export(name, directory, manifest);
     open.put(model, export);
     return export;
+  }
+
+  private Export find(String model, OllamaName name, LocalOllamas.Held held)
+      throws ModelException, InterruptedException {
+    if (held.model().origin().isRemote()) {
+      throw new ModelException(
+          ModelException.Code.NOT_FOUND, name + " runs in a cloud, so it has no files to copy");
+    }
+    List<JsonNode> tags = OllamaApi.await(held.api().tags());
+    Digest id = fullId(name, held.model().origin().weights(), tags);
+    Comparator<JsonNode> ownFirst =
+        Comparator.comparing(tag -> !tag.path("name").asText().equals(held.model().ownName()));
+    Optional<OllamaDirectory> named =
+        OllamaDirectory.ask(held.api(), tags.stream().sorted(ownFirst).toList());
+    OllamaDirectory directory = named.orElseGet(OllamaDirectory::ofThisUser);
+    String why = "its manifest is not found in " + directory.models();
+    try {
+      Optional<OllamaManifest> manifest = directory.manifest(name, id);
+      if (manifest.isPresent()) {
+        return new Export(name, directory, manifest.get());
+      }
+    } catch (IOException e) {
+      if (named.isPresent() || e instanceof AccessDeniedException) {
+        throw cannotRead(model, name, id, directory, e);
+      }
+    } catch (ModelException e) {
+      why = String.valueOf(e.getMessage());
+    }
+    throw new ModelException(
+        ModelException.Code.INVALID,
+        "Ollama %s stores %s in a layout that this node does not know (%s); %supdate Rhizome, or get the model from its registry with `rhizome model pull`"
+            .formatted(
+                OllamaApi.await(held.api().version()),
+                name,
+                why,
+                named.isPresent()
+                    ? ""
+                    : "if Ollama's models are elsewhere, set OLLAMA_MODELS for the node too; otherwise "));
+  }
+
+  /**
+   * Returns the whole digest of a model's manifest, of which the node advertises only the start.
+   */
+  private static Digest fullId(OllamaName name, @Nullable Weights weights, List<JsonNode> tags)
+      throws ModelException {
+    return tags.stream()
+        .filter(tag -> OllamaName.isSame(tag.path("name").asText(), name.toString()))
+        .map(tag -> tag.path("digest").asText().replaceFirst("^sha256[:-]", ""))
+        .filter(
+            hex ->
+                weights != null && hex.startsWith(weights.digest()) && hex.matches("[0-9a-f]{64}"))
+        .map(hex -> Digest.of(HexFormat.of().parseHex(hex)))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new ModelException(
+                    ModelException.Code.UNAVAILABLE,
+                    name + " has just changed in Ollama; try again"));
   }
 
   /** Reads a range of one of a model's layers. Policy is checked again for each range. */
@@ -97,7 +145,7 @@ final class OllamaExports {
       transfers.counters().addServed(length);
       return data;
     } catch (IOException e) {
-      throw cannotRead(model, export.name(), export.directory(), e);
+      throw cannotRead(model, export.name(), export.manifest().id(), export.directory(), e);
     }
   }
 
@@ -121,13 +169,13 @@ final class OllamaExports {
   }
 
   private ModelException cannotRead(
-      String model, OllamaName name, OllamaDirectory directory, IOException failure) {
+      String model, OllamaName name, Digest id, OllamaDirectory directory, IOException failure) {
     Problem problem =
         ProblemKind.OLLAMA_UNREADABLE.ofThisNode(
             "peers cannot copy %s, because the node cannot read Ollama's files in %s"
                 .formatted(name, directory.models()),
             directory.remedy(failure));
-    unreadable = new Unreadable(model, name, directory, problem);
+    unreadable = new Unreadable(model, name, id, directory, problem);
     return new ModelException(ModelException.Code.LOCAL_FAULT, problem.text(), failure);
   }
 
@@ -139,12 +187,12 @@ final class OllamaExports {
     }
     try {
       if (ollamas.onThisMachine(failed.model()).isPresent()) {
-        var unused = failed.directory().manifest(failed.name());
+        var unused = failed.directory().manifest(failed.name(), failed.id());
       }
       unreadable = null;
     } catch (IOException e) {
       // The remedy may have changed, if the first one opened only a part of the way.
-      var unused = cannotRead(failed.model(), failed.name(), failed.directory(), e);
+      var unused = cannotRead(failed.model(), failed.name(), failed.id(), failed.directory(), e);
     } catch (ModelException e) {
       unreadable = null;
     }

@@ -20,14 +20,18 @@ import org.jspecify.annotations.Nullable;
  * The list of a model's files. Its digest is the model's ID, so its bytes never change on the way.
  *
  * @param layers the weights, projector, template, parameters, licence and configuration
+ * @param hasTensors true if each tensor is a layer; Ollama pulls such a model in another way
+ * @param needsMlx true if only Ollama's MLX runtime can run the model
  */
-record OllamaManifest(ByteString bytes, Digest id, List<Layer> layers) {
+record OllamaManifest(
+    ByteString bytes, Digest id, List<Layer> layers, boolean hasTensors, boolean needsMlx) {
   /** Enough for models that have a layer for each tensor. */
   static final int MAX_BYTES = 1 << 20;
 
   /** Keeps the sum of all layers far from an overflow. */
   private static final long MAX_LAYER_BYTES = 1L << 44;
 
+  private static final String TENSOR = "application/vnd.ollama.image.tensor";
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -54,7 +58,14 @@ record OllamaManifest(ByteString bytes, Digest id, List<Layer> layers) {
     if (!json.path("config").path("digest").asText().isEmpty()) {
       layers.add(layer(json.path("config")));
     }
-    return new OllamaManifest(bytes, Digest.sha256(bytes.toByteArray()), List.copyOf(layers));
+    boolean hasTensors = json.path("layers").findValuesAsText("mediaType").contains(TENSOR);
+    String runner = json.path("runner").asText();
+    return new OllamaManifest(
+        bytes,
+        Digest.sha256(bytes.toByteArray()),
+        List.copyOf(layers),
+        hasTensors,
+        runner.isEmpty() ? hasTensors : runner.equalsIgnoreCase("mlx"));
   }
 
   private static Layer layer(JsonNode json) throws ModelException {

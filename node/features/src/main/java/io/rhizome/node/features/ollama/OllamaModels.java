@@ -100,7 +100,7 @@ public final class OllamaModels {
                 "'%s' is only on machines that are away: %s; start one of them"
                     .formatted(model, Holder.names(holders(model))));
           }
-          copy(copies.find(holders), target, step);
+          copy(copies.find(holders, target), target, step);
         },
         progress);
   }
@@ -152,12 +152,19 @@ public final class OllamaModels {
     OllamaApi target = own == null ? first : own.api();
     List<Holder> newer =
         copies.holders(model).stream()
-            .filter(holder -> own == null || isNewer(holder.origin(), own.model().origin()))
+            .filter(
+                holder ->
+                    own == null
+                        ? PeerCopies.PREFERS_MLX || !holder.origin().isMlx()
+                        : isNewer(holder.origin(), own.model().origin()))
             .toList();
     PeerCopies.Source source = null;
-    String ofPeers = "";
+    String ofPeers =
+        own == null && newer.isEmpty() && !copies.holders(model).isEmpty()
+            ? ". Peers have it only for MLX, as on a Mac"
+            : "";
     try {
-      source = newer.isEmpty() ? null : copies.find(newer);
+      source = newer.isEmpty() ? null : copies.find(newer, target);
     } catch (ModelException e) {
       if (e.code() == ModelException.Code.FORBIDDEN) {
         throw e;
@@ -215,6 +222,7 @@ public final class OllamaModels {
 
   private static boolean isNewer(ModelOrigin other, ModelOrigin own) {
     return !Objects.equals(other.weights(), own.weights())
+        && other.isMlx() == own.isMlx()
         && other.createdSeconds() >= own.createdSeconds();
   }
 

@@ -54,7 +54,7 @@ record OllamaName(String host, String namespace, String model, String tag) {
     return DEFAULTS.matcher(text).replaceFirst("");
   }
 
-  /** Returns the manifest's path in Ollama's directory of models. */
+  /** Returns the manifest's path in the directory of an Ollama before 0.40. */
   Path manifestIn(Path models) {
     return models.resolve("manifests").resolve(host).resolve(namespace).resolve(model).resolve(tag);
   }

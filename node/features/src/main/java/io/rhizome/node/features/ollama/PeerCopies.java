@@ -10,6 +10,7 @@ import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.models.download.SharedTransfers;
 import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.devices.HostSystem;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -24,6 +25,9 @@ import java.util.stream.Collectors;
 
 /** Chooses the holders from which a model is copied, and runs one copy at a time. Thread-safe. */
 final class PeerCopies {
+  /** True where Ollama takes the MLX form of a tag that has several. */
+  static final boolean PREFERS_MLX = HostSystem.MAC && HostSystem.ARM;
+
   /** The most holders that are asked for a manifest. */
   private static final int MAX_ASKED = 4;
 
@@ -60,21 +64,31 @@ final class PeerCopies {
   }
 
   /**
-   * Gets the manifest from one of some holders. If their weights differ, the newest are preferred.
-   * Blocks.
+   * Orders holders: those with the wanted runner first, and among them those with the newest
+   * weights.
    */
-  Source find(List<Holder> holders) throws ModelException, InterruptedException {
+  static List<Holder> bestFirst(List<Holder> holders, boolean wantsMlx) {
+    Comparator<Holder> byRunner =
+        Comparator.comparing(holder -> holder.origin().isMlx() != wantsMlx);
     Weights newest =
-        Collections.max(
-                holders, Comparator.comparingLong(holder -> holder.origin().createdSeconds()))
+        Collections.min(
+                holders, byRunner.thenComparingLong(holder -> -holder.origin().createdSeconds()))
             .origin()
             .weights();
-    List<Holder> asked =
-        holders.stream()
-            .sorted(
-                Comparator.comparing(holder -> !Objects.equals(holder.origin().weights(), newest)))
-            .limit(MAX_ASKED)
-            .toList();
+    return holders.stream()
+        .sorted(
+            byRunner.thenComparing(holder -> !Objects.equals(holder.origin().weights(), newest)))
+        .toList();
+  }
+
+  /** Gets the manifest from the best of some holders, if the target can receive a copy. Blocks. */
+  Source find(List<Holder> holders, OllamaApi target) throws ModelException, InterruptedException {
+    Source source = askInTurn(bestFirst(holders, PREFERS_MLX).stream().limit(MAX_ASKED).toList());
+    ModelCopy.requireNamesWithPorts(target);
+    return source;
+  }
+
+  private Source askInTurn(List<Holder> asked) throws ModelException, InterruptedException {
     List<ModelException> failures = new ArrayList<>();
     for (Holder holder : asked) {
       try {

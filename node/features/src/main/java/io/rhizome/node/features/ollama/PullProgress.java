@@ -9,6 +9,9 @@ import java.util.Map;
 final class PullProgress {
   private static final int MAX_LAYERS = 16_384;
 
+  /** Stands for all layers in the pull of a model of tensors. */
+  private static final String WHOLE_MODEL = "sha256:model";
+
   private final Map<String, Layer> layers = new HashMap<>();
 
   private record Layer(long doneBytes, long totalBytes) {}
@@ -21,7 +24,10 @@ final class PullProgress {
   }
 
   /** Records a line, and returns whether it told of a layer. */
-  boolean read(JsonNode line) {
+  synchronized boolean read(JsonNode line) {
+    if (line.path("digest").asText().equals(WHOLE_MODEL)) {
+      layers.clear();
+    }
     if (line.has("digest")) {
       set(
           line.path("digest").asText(),

@@ -27,7 +27,11 @@ final class AbsenceProblems {
   private static final int MAX_NAMED_HOLDERS = 4;
 
   private static final List<Weights.Source> DESKTOP_ENGINES =
-      List.of(Weights.Source.OLLAMA, Weights.Source.LM_STUDIO, Weights.Source.GGUF);
+      List.of(
+          Weights.Source.OLLAMA,
+          Weights.Source.OLLAMA_MLX,
+          Weights.Source.LM_STUDIO,
+          Weights.Source.GGUF);
 
   private AbsenceProblems() {}
 

@@ -38,7 +38,7 @@ class LayerReaderTest implements LayerReader.Ports {
     new Random(1).nextBytes(layer);
   }
 
-  private static Holder holder(String name) {
+  static Holder holder(String name) {
     Endpoint address = new Endpoint("127.0.0.1", 1);
     NodeState state =
         new NodeState(address, address, "", new TreeMap<>(Map.of("name", name)), List.of());

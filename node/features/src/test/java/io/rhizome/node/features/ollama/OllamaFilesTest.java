@@ -4,11 +4,21 @@ package io.rhizome.node.features.ollama;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.features.engines.probe.ModelOrigins;
+import io.rhizome.store.Digest;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class OllamaFilesTest {
   private static final String DIGEST = "sha256:" + "ab".repeat(32);
@@ -28,6 +38,39 @@ class OllamaFilesTest {
         .isEqualTo(Path.of("m/manifests/hf.co/owner/Name-GGUF/Q4_K_M"));
     assertThat(OllamaName.parse("registry.ollama.ai/owner/a:1b")).hasToString("owner/a:1b");
     assertThat(OllamaName.shorten("library/a:1b")).isEqualTo("a:1b");
+  }
+
+  /** The recording holds the answers and the directory of a real Ollama 0.40.4. */
+  @Test
+  void findsEachModelOfOllama040ByItsListedDigest(@TempDir Path models) throws Exception {
+    JsonNode recorded;
+    try (InputStream in = getClass().getResourceAsStream("ollama-0.40.4.json")) {
+      recorded = new ObjectMapper().readTree(in);
+    }
+    for (Map.Entry<String, JsonNode> file : recorded.path("files").properties()) {
+      Path path = models.resolve(file.getKey());
+      Files.createDirectories(path.getParent());
+      Files.writeString(path, file.getValue().asText());
+    }
+    OllamaDirectory directory = new OllamaDirectory(models);
+
+    assertThat(recorded.path("models").findValuesAsText("name"))
+        .containsExactlyInAnyOrder("created:1b", "pulled:1b", "listed:1b", "mlx:1b");
+    for (JsonNode tag : recorded.path("models")) {
+      OllamaName name = OllamaName.parse(tag.path("name").asText());
+      Digest id = Digest.of(HexFormat.of().parseHex(tag.path("digest").asText()));
+      OllamaManifest manifest = directory.manifest(name, id).orElseThrow();
+      assertThat(manifest.totalBytes()).isEqualTo(tag.path("size").asLong());
+      assertThat(name.model().equals("mlx"))
+          .isEqualTo(manifest.needsMlx())
+          .isEqualTo(ModelOrigins.isMlx(tag))
+          .isEqualTo(
+              OllamaDirectory.of(recorded.path("modelfiles").path(name.toString()).asText())
+                  .isEmpty());
+      assertThat(directory.manifest(name, Digest.sha256(new byte[1]))).isEmpty();
+      assertThatThrownBy(() -> new OllamaDirectory(models.resolve("unmounted")).manifest(name, id))
+          .isInstanceOf(NoSuchFileException.class);
+    }
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.rhizome.node.features.ollama;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.keys.NodeRights;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -11,6 +13,26 @@ class OllamaModelsTest {
   private static boolean mayStop(String tenant, String model) {
     return OllamaModels.mayStop(
         new NodeRights(NodeRights.Vote.NO, List.of(tenant), List.of(model)), "m");
+  }
+
+  private static Holder holder(String name, Weights.Source source, long createdSeconds) {
+    return new Holder(
+        LayerReaderTest.holder(name).member(),
+        "m",
+        new ModelOrigin(Weights.ofDescription(source, name), createdSeconds, ""));
+  }
+
+  @Test
+  void copiesTheNewestWeightsForThisMachinesRunner() {
+    List<Holder> holders =
+        List.of(
+            holder("old-mac", Weights.Source.OLLAMA_MLX, 1),
+            holder("old-pc", Weights.Source.OLLAMA, 2),
+            holder("pc", Weights.Source.OLLAMA, 3),
+            holder("mac", Weights.Source.OLLAMA_MLX, 4));
+
+    assertThat(PeerCopies.bestFirst(holders, false)).map(Holder::name).startsWith("pc", "old-pc");
+    assertThat(PeerCopies.bestFirst(holders, true)).map(Holder::name).startsWith("mac", "old-mac");
   }
 
   @Test

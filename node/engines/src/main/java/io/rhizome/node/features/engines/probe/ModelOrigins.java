@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Reads what each kind of engine tells about the weights of a model. */
-final class ModelOrigins {
+public final class ModelOrigins {
   private static final Pattern REPOSITORY = Pattern.compile("\\w[\\w.-]*/[\\w.-]+");
 
   /** A directory in the cache of Hugging Face's client, which engines name when offline. */
@@ -33,9 +33,17 @@ final class ModelOrigins {
     String digest = tag.path("digest").asText().replaceFirst("^sha256[:-]", "");
     String host = tag.path("remote_host").asText("");
     return new ModelOrigin(
-        Weights.ofDigest(Source.OLLAMA, digest).orElse(null),
+        Weights.ofDigest(isMlx(tag) ? Source.OLLAMA_MLX : Source.OLLAMA, digest).orElse(null),
         listed.path("created").asLong(),
         host.isEmpty() || HOST.matcher(host).matches() ? host : "another host");
+  }
+
+  /** Returns whether an entry of {@code /api/tags} is for MLX. Before 0.40, it names no runner. */
+  public static boolean isMlx(JsonNode tag) {
+    String runner = tag.at("/details/runner").asText();
+    return runner.isEmpty()
+        ? tag.at("/details/format").asText().equals("safetensors")
+        : runner.equals("mlx");
   }
 
   /** Reads the {@code meta} of an entry in llama.cpp's list, which only a loaded model has. */
