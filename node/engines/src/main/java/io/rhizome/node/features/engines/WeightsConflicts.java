@@ -136,7 +136,7 @@ final class WeightsConflicts {
               "",
               "Ollama has %s as MLX on some machines and as GGUF on others, so an answer that breaks off cannot move between them: %s"
                   .formatted(model, listed),
-              "chats use all of them, so nothing needs doing; for the same weights everywhere, delete those for MLX, and run `rhizome model load %s --on MACHINE`"
+              "chats use both forms, but embeddings use only one, and fail while its machines are away; for the same weights everywhere, delete those for MLX, and run `rhizome model load %s --on MACHINE`"
                   .formatted(model))
           .withSeverity(Severity.INFO);
     }

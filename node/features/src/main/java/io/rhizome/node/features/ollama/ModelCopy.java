@@ -19,7 +19,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /**
  * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a {@link
@@ -33,8 +32,8 @@ final class ModelCopy {
   /** A name with a port, like that of a pull. No model has it. */
   private static final String TRIAL_NAME = "127.0.0.1:1/" + ArrivingCopies.PREFIX + "trial/model";
 
-  /** The releases before 0.33, which download weights for MLX even if they cannot run them. */
-  private static final Pattern TAKES_ANY_WEIGHTS = Pattern.compile("0\\.([12]?\\d|3[0-2])\\..*");
+  /** Before 0.33, Ollama downloads weights for MLX even if it cannot run them. */
+  private static final int CHECKS_MLX_SINCE = 33;
 
   /** The time in which Ollama hangs up if it wants only the head of a response. */
   private static final long HANG_UP_MILLIS = 250;
@@ -77,8 +76,8 @@ final class ModelCopy {
 
   void run(LastStep last) throws ModelException, InterruptedException {
     if (manifest.needsMlx()
-        && !PeerCopies.PREFERS_MLX
-        && TAKES_ANY_WEIGHTS.matcher(OllamaApi.await(api.version())).matches()) {
+        && !PeerCopies.APPLE_SILICON
+        && OllamaApi.isBefore(CHECKS_MLX_SINCE, OllamaApi.await(api.version()))) {
       throw lacksMlx();
     }
     for (Layer layer : manifest.layers()) {
@@ -193,10 +192,14 @@ final class ModelCopy {
   }
 
   /** Returns the room on Ollama's disk, or {@link Long#MAX_VALUE} if it is unknown. */
-  private long spareBytes() throws ModelException, InterruptedException {
-    return OllamaDirectory.ask(api, OllamaApi.await(api.tags()))
-        .map(directory -> directory.spareBytes().orElse(Long.MAX_VALUE))
-        .orElse(Long.MAX_VALUE);
+  private long spareBytes() throws InterruptedException {
+    try {
+      return OllamaDirectory.ask(api, OllamaApi.await(api.tags()))
+          .map(directory -> directory.spareBytes().orElse(Long.MAX_VALUE))
+          .orElse(Long.MAX_VALUE);
+    } catch (ModelException e) {
+      return Long.MAX_VALUE;
+    }
   }
 
   private void requireRoom(long spareBytes) throws ModelException, InterruptedException {

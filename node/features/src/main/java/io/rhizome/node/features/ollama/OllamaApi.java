@@ -74,6 +74,12 @@ record OllamaApi(AttachedOllama ollama, NodeRuntime runtime) {
         .thenApply(text -> text.matches("[\\w.+-]{1,32}") ? text : "of an unknown release");
   }
 
+  /** Returns whether a release is known to be older than {@code 0.minor}. */
+  static boolean isBefore(int minor, String version) {
+    return version.matches("0\\.\\d{1,4}\\..*")
+        && Integer.parseInt(version.split("\\.", -1)[1]) < minor;
+  }
+
   private CompletableFuture<JsonNode> get(String path) {
     return send("GET", path, new byte[0], LIMIT).thenCompose(OllamaApi::requireOk);
   }

@@ -95,7 +95,7 @@ final class OllamaExports {
                 name,
                 why,
                 named.isPresent()
-                    ? ""
+                    ? "if Ollama runs in a container, mount its models at that path; otherwise "
                     : "if Ollama's models are elsewhere, set OLLAMA_MODELS for the node too; otherwise "));
   }
 

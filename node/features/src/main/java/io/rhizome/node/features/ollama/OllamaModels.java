@@ -150,12 +150,13 @@ public final class OllamaModels {
     Held own = ollamas.onThisMachine(model).orElse(null);
     OllamaApi first = requireReceiver(model);
     OllamaApi target = own == null ? first : own.api();
+    boolean prefersMlx = PeerCopies.prefersMlx(target);
     List<Holder> newer =
         copies.holders(model).stream()
             .filter(
                 holder ->
                     own == null
-                        ? PeerCopies.PREFERS_MLX || !holder.origin().isMlx()
+                        ? prefersMlx || !holder.origin().isMlx()
                         : isNewer(holder.origin(), own.model().origin()))
             .toList();
     PeerCopies.Source source = null;

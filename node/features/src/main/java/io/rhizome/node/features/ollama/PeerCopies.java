@@ -25,8 +25,7 @@ import java.util.stream.Collectors;
 
 /** Chooses the holders from which a model is copied, and runs one copy at a time. Thread-safe. */
 final class PeerCopies {
-  /** True where Ollama takes the MLX form of a tag that has several. */
-  static final boolean PREFERS_MLX = HostSystem.MAC && HostSystem.ARM;
+  static final boolean APPLE_SILICON = HostSystem.MAC && HostSystem.ARM;
 
   /** The most holders that are asked for a manifest. */
   private static final int MAX_ASKED = 4;
@@ -83,9 +82,15 @@ final class PeerCopies {
 
   /** Gets the manifest from the best of some holders, if the target can receive a copy. Blocks. */
   Source find(List<Holder> holders, OllamaApi target) throws ModelException, InterruptedException {
-    Source source = askInTurn(bestFirst(holders, PREFERS_MLX).stream().limit(MAX_ASKED).toList());
+    Source source =
+        askInTurn(bestFirst(holders, prefersMlx(target)).stream().limit(MAX_ASKED).toList());
     ModelCopy.requireNamesWithPorts(target);
     return source;
+  }
+
+  /** Returns whether an Ollama would take the MLX form of a tag that has several. Blocks. */
+  static boolean prefersMlx(OllamaApi target) throws ModelException, InterruptedException {
+    return APPLE_SILICON && !OllamaApi.isBefore(40, OllamaApi.await(target.version()));
   }
 
   private Source askInTurn(List<Holder> asked) throws ModelException, InterruptedException {

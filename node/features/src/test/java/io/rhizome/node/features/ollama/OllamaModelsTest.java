@@ -23,6 +23,14 @@ class OllamaModelsTest {
   }
 
   @Test
+  void comparesOllamasReleasesByNumber() {
+    assertThat(List.of("0.9.6", "0.24.0", "0.39.1-rc0"))
+        .allMatch(each -> OllamaApi.isBefore(40, each));
+    assertThat(List.of("0.40.4", "0.100.0", "1.2.0", ""))
+        .noneMatch(each -> OllamaApi.isBefore(40, each));
+  }
+
+  @Test
   void copiesTheNewestWeightsForThisMachinesRunner() {
     List<Holder> holders =
         List.of(
