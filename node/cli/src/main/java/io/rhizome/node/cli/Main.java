@@ -6,13 +6,13 @@ import io.rhizome.client.calls.CommandLoops;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.node.cli.output.StandardStreams;
 import io.rhizome.node.cli.output.TerminalWriter;
 import io.rhizome.node.features.pairing.PairingCode;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
 import java.util.Optional;
@@ -71,8 +71,8 @@ public final class Main implements Runnable {
     // The JVM caches failed DNS lookups for 10 s, too long for a node that regains its network.
     // Callers limit their own lookup rate.
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
-    PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-    PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+    PrintWriter out = StandardStreams.out();
+    PrintWriter err = StandardStreams.err();
     Main main = new Main();
     CommandLine commands = commands(main, commandName(args).orElse(""));
     // The next call waits for the preloader's first step, so the commands are built before it.
