@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2154
 # Finds and makes the class data sharing archive, with which the JVM maps classes instead of loading them.
-# The launcher sources this file, after it has defined fail and has_memory, and set home, system, java, jdk, major and
+# The launcher sources this file, after it has defined fail and has_memory, and set home, java, jdk, major and
 # CLASSPATH.
 #
 # The build lists the classes in lib/classes.list. The archive of them lies in lib/ if the owner of the
@@ -21,10 +21,8 @@ describe_inputs() (
   LC_ALL=C
   # A reproducible build gives all jars the same time, but it writes the list anew.
   set -- "$jdk/bin/java" "$jdk/lib/modules" "$class_list" "$home"/lib/*.jar
-  case $system in
-    Linux) stat -L -c '%n %s %Y' "$@" ;;
-    *) stat -L -f '%N %z %m' "$@" ;;
-  esac
+  # A Mac may have GNU's stat first on its PATH, whose -f describes the disk. BSD's refuses -c.
+  if stat -c %s / >/dev/null; then stat -L -c '%n %s %Y' "$@"; else stat -L -f '%N %z %m' "$@"; fi
 )
 
 # Sets archive_name, and sets archive to the file of that name, or to nothing if there is none.

@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the launcher with a stand-in for Java, which prints its arguments or writes an archive. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
 class ClassArchiveTest {
   private static final String NO_ARCHIVE = "-Xshare:auto";
 
@@ -97,6 +101,16 @@ class ClassArchiveTest {
 
     assertThat(runWith(List.of("JAVA_HOME=" + link), "prepare"))
         .contains("-XX:SharedArchiveFile=" + lib);
+    assertThat(dumps()).isOne();
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's stat")
+  void keepsItsArchiveOnAMacWithGnusStat() throws Exception {
+    run("prepare");
+    writeProgram("uname", "echo Darwin");
+
+    assertThat(run("prepare")).contains("-XX:SharedArchiveFile=" + lib);
     assertThat(dumps()).isOne();
   }
 
