@@ -107,6 +107,10 @@
     <!-- Test runs are too short for the optimizing compiler: they take half the processor time without. -->
     <test.jvm.quick>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jvm.quick>
     <test.jvm.permissions />
+    <test.jvm.system />
+    <!-- The phases of the two steps that run the launcher, to prepare the class archive. -->
+    <class.list.phase>package</class.list.phase>
+    <class.archive.phase>pre-integration-test</class.archive.phase>
     <!-- Atomix' serializer (Kryo) looks into these. -->
     <atomix.opens>--add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED</atomix.opens>
     <ignite.opens>--add-opens=java.base/jdk.internal.access=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/sun.util.calendar=ALL-UNNAMED --add-opens=java.management/com.sun.jmx.mbeanserver=ALL-UNNAMED --add-opens=jdk.internal.jvmstat/sun.jvmstat.monitor=ALL-UNNAMED --add-opens=java.base/sun.reflect.generics.reflectiveObjects=ALL-UNNAMED --add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED --add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/java.net=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.util.concurrent=ALL-UNNAMED --add-opens=java.base/java.util.concurrent.locks=ALL-UNNAMED --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.invoke=ALL-UNNAMED --add-opens=java.base/java.math=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.time=ALL-UNNAMED --add-opens=java.base/java.text=ALL-UNNAMED --add-opens=java.management/sun.management=ALL-UNNAMED</ignite.opens>
@@ -528,7 +532,7 @@
             <includes>
               <include>**/${test.integration.classes}.java</include>
             </includes>
-            <argLine>${test.jvm.quick} ${test.jvm.permissions} ${test.jvm.flags}</argLine>
+            <argLine>${test.jvm.quick} ${test.jvm.permissions} ${test.jvm.system} ${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -641,7 +645,7 @@
             <disable>${test.only.totals}</disable>
           </statelessTestsetInfoReporter>
           <runOrder>alphabetical</runOrder>
-          <argLine>${test.jvm.quick} ${test.jvm.permissions} ${test.jvm.flags}</argLine>
+          <argLine>${test.jvm.quick} ${test.jvm.permissions} ${test.jvm.system} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
@@ -816,6 +820,20 @@
         <spotless.check.skip>true</spotless.check.skip>
         <!-- Without these, each JVM of the tests prints warnings about Netty, JNA, Protobuf and Ignite. -->
         <test.jvm.permissions>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.permissions>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Windows has no class archive, so its build starts no script. -->
+      <id>windows</id>
+      <activation>
+        <os>
+          <family>windows</family>
+        </os>
+      </activation>
+      <properties>
+        <class.list.phase>none</class.list.phase>
+        <class.archive.phase>none</class.archive.phase>
+        <test.jvm.system>"@${maven.multiModuleProjectDirectory}/.mvn/windows-tests.options"</test.jvm.system>
       </properties>
     </profile>
     <profile>

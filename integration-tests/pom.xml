@@ -161,7 +161,7 @@
           <execution>
             <!-- Tests start some hundred nodes, and the first must not race the making of the class archive. -->
             <id>prepare-fast-starts</id>
-            <phase>pre-integration-test</phase>
+            <phase>${class.archive.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>

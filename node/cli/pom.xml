@@ -217,7 +217,7 @@
         <executions>
           <execution>
             <id>class-list</id>
-            <phase>package</phase>
+            <phase>${class.list.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>

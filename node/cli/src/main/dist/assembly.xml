@@ -14,6 +14,10 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>src/main/dist/bin/rhizome.cmd</source>
+      <outputDirectory>bin</outputDirectory>
+    </file>
+    <file>
       <source>src/main/dist/bin/class-archive.sh</source>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0644</fileMode>

@@ -3,6 +3,8 @@ rem SPDX-License-Identifier: Apache-2.0
 rem Starts Rhizome on Windows. The launcher `rhizome` beside it explains the variables and the JVM flags.
 setlocal DisableDelayedExpansion
 
+set "java=%~dp0..\runtime\bin\java.exe"
+if exist "%java%" goto choose
 set "java=java.exe"
 if not defined JAVA_HOME goto choose
 set "java=%JAVA_HOME:"=%\bin\java.exe"
@@ -19,6 +21,7 @@ if "%command%"=="prepare" call :node_flags
 if "%command%"=="seal" call :node_flags
 if "%command%"=="sim" call :simulator_flags
 set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled -Dbrotli4j.library.path=none"
+set "flags=%flags% -Dsun.misc.unsafe.memory.access=allow"
 "%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
 exit /b %ERRORLEVEL%
 

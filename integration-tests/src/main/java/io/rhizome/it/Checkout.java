@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -10,6 +11,11 @@ import java.nio.file.Path;
  * @param root the directory of the parent pom
  */
 public record Checkout(Path root) {
+  public static final boolean WINDOWS = System.getProperty("os.name").startsWith("Windows");
+
+  /** The system property that names an installation to run in place of the built distribution. */
+  public static final String INSTALLATION = "rhizome.installation";
+
   /**
    * Finds the checkout that contains the working directory, or throws {@link
    * IllegalStateException}.
@@ -26,12 +32,14 @@ public record Checkout(Path root) {
 
   /** The launcher of the built distribution. */
   public Path launcher() {
-    Path built = distribution().resolve("bin/rhizome");
+    Path built = distribution().resolve(WINDOWS ? "bin/rhizome.cmd" : "bin/rhizome");
     if (!Files.isExecutable(built)) {
       throw new IllegalStateException(
           "no built distribution at " + built + ": run `mvn -Pproduct package` first");
     }
-    return root.resolve("deploy/rhizome");
+    return WINDOWS || System.getProperty(INSTALLATION) != null
+        ? built
+        : root.resolve("deploy/rhizome");
   }
 
   /** The directory with the jars of the built distribution. */
@@ -41,7 +49,14 @@ public record Checkout(Path root) {
 
   /** The directory of the built distribution. */
   public Path distribution() {
-    return root.resolve("node/daemon/target/rhizome");
+    return root.resolve(System.getProperty(INSTALLATION, "node/daemon/target/rhizome"));
+  }
+
+  /** Returns whether the distribution can run TorchScript models. */
+  public boolean hasLibtorch() throws IOException {
+    try (var jars = Files.newDirectoryStream(libraries(), "pytorch-native-*.jar")) {
+      return jars.iterator().hasNext();
+    }
   }
 
   /** The digits model, as TorchScript. */

@@ -232,8 +232,13 @@ public final class NodeProcess {
   public void kill() {
     Process current = process;
     if (current != null) {
-      current.descendants().forEach(ProcessHandle::destroyForcibly);
+      List<ProcessHandle> descendants = current.descendants().toList();
+      descendants.forEach(ProcessHandle::destroyForcibly);
       current.destroyForcibly().onExit().join();
+      if (Checkout.WINDOWS) {
+        // The JVM is a child of the launcher there, and its files stay locked until it has ended.
+        descendants.forEach(child -> child.onExit().join());
+      }
     }
   }
 
@@ -252,9 +257,13 @@ public final class NodeProcess {
     Command.run(directory, SIGNAL_LIMIT, words).orThrow();
   }
 
-  /** Sends SIGTERM without waiting. */
+  /** Sends SIGTERM without waiting. Kills the node on Windows, which has no such signal. */
   public void terminate() {
-    current().destroy();
+    if (Checkout.WINDOWS) {
+      kill();
+    } else {
+      current().destroy();
+    }
   }
 
   /**

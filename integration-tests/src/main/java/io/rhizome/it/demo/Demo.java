@@ -52,13 +52,21 @@ public final class Demo {
     this.narrator = narrator;
   }
 
-  /** Runs the demo. The arguments are {@code [--stay] [--json]}. */
+  /**
+   * Runs the demo. The arguments are {@code [--stay] [--json] [--from DIR]}, where DIR is an
+   * installation to run in place of the build.
+   */
   public static void main(String[] args) throws IOException, InterruptedException {
-    List<String> words = List.of(args);
+    List<String> words = new ArrayList<>(List.of(args));
+    int from = words.indexOf("--from");
+    if (from >= 0 && from + 1 < words.size()) {
+      System.setProperty(Checkout.INSTALLATION, words.get(from + 1));
+      words.subList(from, from + 2).clear();
+    }
     boolean stay = words.contains("--stay");
     boolean json = words.contains("--json");
     if (words.size() != (stay ? 1 : 0) + (json ? 1 : 0)) {
-      System.err.println("usage: deploy/demo [--stay] [--json]");
+      System.err.println("usage: deploy/demo [--stay] [--json] [--from DIR]");
       System.exit(2);
     }
     System.exit(run(stay, json) ? 0 : 1);
@@ -176,7 +184,12 @@ public final class Demo {
 
   private void spreadTheModel() throws IOException, InterruptedException {
     narrator.step("pushing the digits model to %s", mesh.node(PUSHED_TO).name());
-    mesh.pushImageDigits(PUSHED_TO);
+    Path model = checkout.digitsModel();
+    if (!checkout.hasLibtorch()) {
+      narrator.line("this installation has no libtorch, so the demo uses the same model as ONNX");
+      model = model.resolveSibling("digits.onnx");
+    }
+    mesh.pushDigits(PUSHED_TO, model, Digits.MODEL, Digits.steps());
     narrator.step(
         "loading it on %s, which fetches it from %s and checks digest and signer",
         mesh.node(LOADED_ON).name(), mesh.node(PUSHED_TO).name());
@@ -271,7 +284,10 @@ public final class Demo {
 
   private static void stay(Checkout checkout, LocalMesh mesh, Narrator narrator)
       throws InterruptedException {
-    String rhizome = "deploy/rhizome ";
+    Path launcher = checkout.launcher();
+    String rhizome =
+        (launcher.startsWith(checkout.root()) ? checkout.root().relativize(launcher) : launcher)
+            + " ";
     String entry = " --node " + mesh.node(2).address();
     String proof = " --operator-key " + mesh.operatorKey();
     NodeProcess victim = mesh.node(PUSHED_TO);
@@ -285,7 +301,7 @@ public final class Demo {
             + entry);
     commands.add(rhizome + "status" + entry);
     commands.add(rhizome + "model load digits --on " + mesh.node(2).name() + entry + proof);
-    commands.add("kill -9 " + victim.pid());
+    commands.add((Checkout.WINDOWS ? "taskkill /f /t /pid " : "kill -9 ") + victim.pid());
     commands.add(rhizome + "up " + victim.directory());
     narrator.step("the mesh stays up until Ctrl-C; from the checkout, try");
     commands.forEach(command -> narrator.text("  " + command + "\n"));

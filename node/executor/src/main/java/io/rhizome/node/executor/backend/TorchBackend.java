@@ -12,6 +12,7 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuLibrary;
+import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -95,9 +96,11 @@ public final class TorchBackend implements Backend {
     return "pytorch";
   }
 
-  /** Returns whether this installation includes PyTorch's libraries. */
+  /** Returns whether this installation includes PyTorch's libraries, which are for Linux. */
   public static boolean isInstalled() {
-    return TorchBackend.class.getResource("/native/lib/pytorch.properties") != null;
+    return !HostSystem.WINDOWS
+        && !HostSystem.MAC
+        && TorchBackend.class.getResource("/native/lib/pytorch.properties") != null;
   }
 
   @Override
