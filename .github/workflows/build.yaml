@@ -1,4 +1,4 @@
-# Tests each change on three JDKs, and publishes the packages of a tag such as v1.2.3.
+# Tests each change on three JDKs and three systems, and publishes the packages of a tag such as v1.2.3.
 name: build
 
 on:
@@ -37,16 +37,65 @@ jobs:
       - run: mvn -B -ntp verify
       - run: deploy/install --from node/daemon/target/rhizome
 
+  test-desktop:
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, windows-2025]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -ntp verify
+
+  # Builds each archive on its own system, installs it, and runs the demo on that installation.
+  archive:
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, windows-2025]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - if: runner.os != 'Windows'
+        run: deploy/install && deploy/demo --from ~/.local/lib/rhizome
+      - if: runner.os == 'Windows'
+        shell: cmd
+        run: |
+          call deploy\install.cmd || exit /b 1
+          call deploy\demo.cmd --from "%LOCALAPPDATA%\Programs\rhizome"
+      - name: Check that the archive has its own Java
+        shell: bash
+        run: grep '^java:' target/install/*.components.tsv
+      - uses: actions/upload-artifact@v4
+        if: github.ref_type == 'tag'
+        with:
+          name: ${{ matrix.runner }}
+          path: target/install/rhizome-*
+          compression-level: 0
+
   publish:
     if: github.ref_type == 'tag'
-    needs: [lint, test]
+    needs: [lint, test, archive]
     runs-on: ubuntu-24.04
-    container: debian:12 # deploy/package links the Java runtimes from Debian's packages.
+    container: debian:12 # The Debian packages get their Java runtimes from Debian.
     timeout-minutes: 45
     permissions:
       contents: write
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git maven openjdk-17-jdk-headless zip
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git maven openjdk-17-jdk-headless
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
@@ -57,7 +106,12 @@ jobs:
             echo "the tag is $GITHUB_REF_NAME, but the revision in pom.xml is $revision; tag a commit with that revision and no -SNAPSHOT" >&2
             exit 1
           fi
-      - run: deploy/package
+      - run: deploy/package linux-x86_64 linux-aarch64 && rm target/packages/rhizome-*.tar.gz target/packages/*.tsv
+      - uses: actions/download-artifact@v5
+        with:
+          path: target/packages
+          merge-multiple: true
+      - run: cd target/packages && sha256sum rhizome* >SHA256SUMS
       - run: >-
           gh release create "$GITHUB_REF_NAME" target/packages/* --repo "$GITHUB_REPOSITORY"
           --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)."

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +19,8 @@ import javax.xml.xpath.XPathNodes;
 import org.w3c.dom.Node;
 
 /**
- * Prints the Maven coordinates and licences of jars as a table: {@code java Components.java
- * REPOSITORY JAR...}
+ * Prints the Maven coordinates and licences of a directory's jars as a table: {@code java
+ * Components.java REPOSITORY DIRECTORY}
  *
  * <p>The licences are those that a jar's pom, or its nearest parent, declares in the local Maven
  * repository. Fails if a jar has none.
@@ -46,15 +47,14 @@ final class Components {
   public static void main(String[] args) throws Exception {
     Components components = new Components(Path.of(args[0]).toRealPath());
     SortedSet<String> rows = new TreeSet<>();
-    for (Path jar : Stream.of(args).skip(1).map(Path::of).toList()) {
-      if (!name(jar).startsWith("rhizome-")) {
+    try (Stream<Path> files = Files.list(Path.of(args[1]))) {
+      for (Path jar : files.filter(file -> !name(file).startsWith("rhizome-")).toList()) {
         for (Path original : components.findOriginals(jar)) {
           rows.add(components.describe(original));
         }
       }
     }
-    System.out.println("component\tversion\tlicence");
-    rows.forEach(System.out::println);
+    System.out.print("component\tversion\tlicence\n" + String.join("\n", rows) + "\n");
   }
 
   /** Returns the jars of the repository that a jar was made from. */
@@ -90,7 +90,7 @@ final class Components {
   private String describe(Path original) throws Exception {
     Path version = repository.relativize(original).getParent();
     Path artifact = version.getParent();
-    String group = artifact.getParent().toString().replace('/', '.');
+    String group = artifact.getParent().toString().replace(File.separatorChar, '.');
     String component = group + ":" + name(artifact);
     List<String> licences = declaredLicences(group, name(artifact), name(version));
     if (licences.isEmpty()) {

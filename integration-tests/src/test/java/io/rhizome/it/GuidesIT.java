@@ -122,7 +122,7 @@ final class GuidesIT {
         .replace("~/.local/lib/rhizome/examples", "deploy/models")
         .skip("^deploy/install", "the stage `machines` runs it, in HomeIT")
         .skip(
-            "^deploy/package|VERSION|^sudo ",
+            "^deploy/package|VERSION|RELEASE|^sudo ",
             "the stage `packages` builds the packages, and installs them in containers");
 
     assertThat(follow("install")).contains("7 (0.865)");

@@ -1,0 +1,48 @@
+@echo off
+rem SPDX-License-Identifier: Apache-2.0
+rem Installs the unpacked archive around this file for this user. A second run replaces the program and keeps all data.
+setlocal DisableDelayedExpansion
+
+set "installation=%LOCALAPPDATA%\Programs\rhizome"
+rem Windows has this folder on each user's PATH.
+set "commands=%LOCALAPPDATA%\Microsoft\WindowsApps"
+
+rem An earlier run may have been killed.
+call :clean_up
+set "problem=it exists and is not an installation of Rhizome; move it away"
+if exist "%installation%" if not exist "%installation%\COMPONENTS.tsv" goto fail
+set "problem=this file is not in an unpacked archive; unpack the whole archive first"
+if not exist "%~dp0COMPONENTS.tsv" goto fail
+
+set "problem=the files could not be copied; they need 300 MB of disk"
+mkdir "%installation%.unpacking"
+xcopy "%~dp0*" "%installation%.unpacking" /e /i /q /y >nul
+if errorlevel 1 goto fail
+del "%installation%.unpacking\setup.cmd"
+set "problem=the new program does not start on this machine"
+call "%installation%.unpacking\bin\rhizome.cmd" version
+if not %ERRORLEVEL% == 0 goto fail
+
+set "problem=its files are in use; stop Rhizome, and run the command again"
+if exist "%installation%" ren "%installation%" rhizome.replaced
+if exist "%installation%" goto fail
+ren "%installation%.unpacking" rhizome
+if not exist "%installation%" goto fail
+call :clean_up
+
+if not exist "%commands%" mkdir "%commands%"
+echo @"%%~dp0..\..\Programs\rhizome\bin\rhizome.cmd" %%*>"%commands%\rhizome.cmd"
+echo installed "%installation%"; if the command rhizome is not found, put its bin on your PATH
+exit /b 0
+
+:fail
+call :clean_up
+echo cannot install Rhizome in "%installation%": %problem% 1>&2
+exit /b 1
+
+rem Puts the earlier installation back if the new one has not taken its place.
+:clean_up
+if not exist "%installation%" if exist "%installation%.replaced" ren "%installation%.replaced" rhizome
+if exist "%installation%.unpacking" rmdir /s /q "%installation%.unpacking"
+if exist "%installation%" if exist "%installation%.replaced" rmdir /s /q "%installation%.replaced"
+goto :eof
