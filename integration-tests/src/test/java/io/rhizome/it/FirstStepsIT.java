@@ -36,6 +36,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -139,6 +141,7 @@ final class FirstStepsIT {
 
   /** The host is a separate loopback address. */
   @Test
+  @DisabledOnOs(value = OS.MAC, disabledReason = "needs a second loopback address")
   void aColleagueGetsAnAnswerAfterFiveCommandsThatWerePrinted() throws Exception {
     Path mesh = parent.resolve("mesh");
     Command init =

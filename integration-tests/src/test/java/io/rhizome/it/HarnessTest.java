@@ -14,6 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class HarnessTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -47,6 +49,7 @@ final class HarnessTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void givesACommandsExitStatusAndWhatItPrinted() throws IOException, InterruptedException {
     Command command = sh("echo '{\"a\":1}'; echo trouble >&2; exit 3", LIMIT);
     assertThat(command.exit()).isEqualTo(3);
@@ -59,6 +62,7 @@ final class HarnessTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void killsACommandThatOutlivesItsLimit() {
     assertThatThrownBy(() -> sh("echo before; exec sleep 60", Duration.ofMillis(200)))
         .isInstanceOf(IllegalStateException.class)

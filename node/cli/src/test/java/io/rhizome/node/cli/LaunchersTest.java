@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LaunchersTest {
@@ -28,6 +30,7 @@ class LaunchersTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void sealMayUseTheReflectionThatAVotersLogNeeds(@TempDir Path javaHome) throws IOException {
     assertThat(javaArguments(javaHome, "Linux", "seal"))
         .contains(
@@ -39,6 +42,7 @@ class LaunchersTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void bothLaunchersStartANodeWithTheHeapThatItsSizingExpects(@TempDir Path javaHome)
       throws IOException {
     String[] flags = {"-Xms32m", "-XX:NewSize=8m", "-XX:NewRatio=8", "-XX:-ShrinkHeapInSteps"};
@@ -48,6 +52,7 @@ class LaunchersTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void mapsThreadPrioritiesToNiceValuesOnLinuxOnly(@TempDir Path javaHome) throws IOException {
     assertThat(javaArguments(javaHome, "Linux", "up"))
         .contains("-XX:ThreadPriorityPolicy=1", "-XX:JavaPriority9_To_OSPriority=0");
@@ -57,6 +62,7 @@ class LaunchersTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void readsTheVersionOfAShimThatFirstPrintsItsOptions(@TempDir Path javaHome) throws IOException {
     writeScript(
         Files.createDirectories(javaHome.resolve("bin")).resolve("java"),
@@ -66,6 +72,7 @@ class LaunchersTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void commandsRunAnUpgradedReleaseExceptDoctorAndOnRequest(@TempDir Path directory)
       throws IOException {
     Path root = directory.toRealPath();

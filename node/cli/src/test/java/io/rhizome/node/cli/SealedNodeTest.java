@@ -27,6 +27,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
@@ -123,6 +125,7 @@ class SealedNodeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void refusesToStayUnsealedIfItsCredentialsAreOutOfReach() throws IOException {
     Path home = Files.createDirectory(dir.resolve("node"));
     Files.writeString(home.resolve(NodeConfig.FILE), "");

@@ -17,10 +17,13 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files are forced by {@code sync FILE}, in a process with the library. */
 @Tag("slow")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs LD_PRELOAD")
 final class PowerLossTest {
   @TempDir Path directory;
   private Path policy = Path.of("");

@@ -19,6 +19,8 @@ import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Pushes the files of other servers and libraries, as far as that needs no Python. */
@@ -121,6 +123,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void sendsNoLabelsFromOutsideTheModelsFolder() throws Exception {
     Path linked = triton("linked", labelledBy("names.txt"), 1);
     Files.createSymbolicLink(linked.resolve("names.txt"), dir.resolve("operator.key"));
@@ -136,6 +139,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void pushesLinkedWeightsOfAPlainModelWithAWarning() throws Exception {
     Path folder = Files.createDirectory(dir.resolve("net"));
     Files.copy(EXTERNAL, folder.resolve("model.onnx"));
@@ -150,6 +154,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void sendsNoWeightsFromOutsideATritonFolder() throws Exception {
     Path folder = triton("net", "", 1);
     Files.write(folder.resolve("1/model.onnx"), Files.readAllBytes(EXTERNAL));
@@ -162,6 +167,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void namesSettingsFromOutsideTheModelsFolder() throws Exception {
     Path own = Files.writeString(dir.resolve("own.json"), "{}");
     for (String name : List.of("model.onnx", "model.safetensors")) {
@@ -174,6 +180,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void letsTritonsVersionsShareWeights() throws Exception {
     Path folder = triton("net", "", 1);
     Path second = Files.createDirectory(folder.resolve("2"));
@@ -185,6 +192,7 @@ class ModelImportTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void followsLinksWithinTheFolderAndWithinHuggingFacesCache() throws Exception {
     Path folder = triton("models--a--b/snapshots/c", labelledBy("names.txt"), 1);
     Path blobs = Files.createDirectory(dir.resolve("repository/models--a--b/blobs"));

@@ -30,6 +30,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands that read and change the mesh's policy. */
@@ -157,6 +159,7 @@ class PolicyCommandsTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void prunesNothingThatMayBeBehindABrokenLink() throws Exception {
     Path target = tenant("shared", "linked");
     Files.createSymbolicLink(tenant("git", "a").resolveSibling("linked.yaml"), target);

@@ -11,9 +11,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Covers the checks that need no systemd. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "systemd runs on Linux")
 class JoinServiceOptionTest {
   @Test
   void theDirectoryNamesTheService() {

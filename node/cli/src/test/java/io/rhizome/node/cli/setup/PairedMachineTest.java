@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class PairedMachineTest {
@@ -129,6 +131,7 @@ class PairedMachineTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs Unix's paths")
   void theServiceRunsAPlainUpWithTheFlagsAndWithoutTheKeysOfClients() {
     Map<String, String> environment =
         Map.of(

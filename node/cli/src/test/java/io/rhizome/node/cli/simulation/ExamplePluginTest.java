@@ -21,10 +21,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Builds a copy of the example project with its own script, and runs it in the simulator. */
 @Tag("slow")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
 class ExamplePluginTest {
   private static final Path EXAMPLE = Path.of("../../docs/example-plugin");
 

@@ -19,12 +19,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs routers in a real Python. {@code RHIZOME_GYMNASIUM_PYTHON} names one with Gymnasium. */
 @Tag("slow")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
 class PythonRouterTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
 

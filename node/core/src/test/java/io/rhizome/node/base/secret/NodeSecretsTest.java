@@ -13,6 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class NodeSecretsTest {
@@ -38,6 +40,7 @@ class NodeSecretsTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void refusesAnUnusableSecretWithoutQuotingIt() throws IOException {
     NodeSecrets secrets = new NodeSecrets(node, Map.of(), DiskSeal.NONE);
     Path file = node.resolve("secrets/a");

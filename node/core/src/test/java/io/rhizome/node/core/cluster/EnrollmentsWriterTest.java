@@ -16,6 +16,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class EnrollmentsWriterTest {
@@ -70,6 +72,7 @@ class EnrollmentsWriterTest {
 
   /** The directory contains the mesh key. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void onlyTheNodesUserMayEnterTheDirectoryOfPolicy() throws IOException {
     Path policy = Files.createDirectories(directory.resolve("policy"));
     Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -27,6 +27,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses real sockets on several loopback addresses. */
@@ -76,6 +78,7 @@ class NodeAdvertisementTest {
   /** Nothing listens at the old address, as if its lease had expired. */
   @Test
   @Tag("slow")
+  @DisabledOnOs(value = OS.MAC, disabledReason = "needs a second loopback address")
   void whenItsAddressChangesTheOthersFollowWithoutARestart() throws Exception {
     Leased machine = new Leased();
     int port = GossipMembers.freePort(NEW);

@@ -18,6 +18,8 @@ import java.security.Signature;
 import java.util.Base64;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class IdentityTest {
@@ -58,6 +60,7 @@ class IdentityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void createsOnlyAnOwnerReadableKeyFile() throws Exception {
     Path file = dir.resolve("node.key");
 
@@ -71,6 +74,7 @@ class IdentityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void rejectsAKeyThatOthersCanReadAndGivesTheRemedy() throws Exception {
     Path file = dir.resolve("node.key");
     Identity.loadOrCreate(file);
@@ -161,6 +165,7 @@ class IdentityTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void createsAnOwnerOnlyMeshKeyFileOfThirtyTwoBytes() throws Exception {
     Path file = dir.resolve("mesh.key");
     MeshKey.create(file);

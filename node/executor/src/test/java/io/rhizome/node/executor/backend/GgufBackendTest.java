@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -103,6 +105,7 @@ class GgufBackendTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void reportsTheErrorOfAServerThatDoesNotStart() {
     List<String> command =
         List.of("sh", "-c", "echo loading; echo error: bad tensor; echo bye; exit 3");
@@ -112,6 +115,7 @@ class GgufBackendTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void doesNotBlameAnEarlierErrorForAKill() {
     List<String> command = List.of("sh", "-c", "echo error: earlier; kill -9 $$");
 
@@ -121,6 +125,7 @@ class GgufBackendTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void triesAnotherPortIfTheFirstWasTaken(@TempDir Path directory) {
     String script =
         "mkdir \"$0/tried\" 2>/dev/null && echo \"couldn't bind\" || echo second start; exit 1";

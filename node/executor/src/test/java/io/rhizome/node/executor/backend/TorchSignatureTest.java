@@ -21,11 +21,14 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code pair.pt} with other source code in it, under various declared names. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs libtorch")
 class TorchSignatureTest {
   private static final String SOURCE =
       """

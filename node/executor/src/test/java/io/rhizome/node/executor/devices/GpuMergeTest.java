@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The GPUs that a node lists for what drivers and runtimes report. */
@@ -67,6 +69,7 @@ class GpuMergeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the file names of Linux's /sys")
   void listsACardAtOnceAndAnIntegratedGpuOnlyIfARuntimeUsesIt() throws IOException {
     addAmdCardAndProcessor();
 
@@ -74,6 +77,7 @@ class GpuMergeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the file names of Linux's /sys")
   void tellsAnAmdCardFromTheProcessorsGpu() throws IOException {
     addAmdCardAndProcessor();
 
@@ -92,6 +96,7 @@ class GpuMergeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the file names of Linux's /sys")
   void takesTheMemoryOfAnIntelCardFromLlamaCppOrElseSharesMainMemory() throws IOException {
     addDevice(128, "0000:03:00.0", "vendor", "0x8086");
 
@@ -101,6 +106,7 @@ class GpuMergeTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the file names of Linux's /sys")
   void numbersACardBeforeTheProcessorsGpu() throws IOException {
     addDevice(128, "0000:00:02.0", "vendor", "0x8086");
     addDevice(129, "0000:03:00.0", "vendor", "0x1002", "mem_info_vram_total", "8589934592");

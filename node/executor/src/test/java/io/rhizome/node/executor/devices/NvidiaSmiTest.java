@@ -11,6 +11,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class NvidiaSmiTest {
@@ -62,6 +64,7 @@ class NvidiaSmiTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void asksTheProgramOnThePath() throws Exception {
     write(
         "case $1 in *memory.total,memory.free,*) ;; *) exit 2 ;; esac; printf 'GPU-1, 8192, 7680, 3, NVIDIA L4\\n'");
@@ -97,6 +100,7 @@ class NvidiaSmiTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void reportsTheDriversError() throws Exception {
     write("echo 'Failed to initialize NVML: Driver/library version mismatch'; exit 18");
 

@@ -36,7 +36,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -91,6 +93,7 @@ class ExactBatchingTest {
   @ParameterizedTest
   @ValueSource(strings = {"digits.onnx", "digits.pt"})
   void joinsRequestsForDigits(String file) throws Exception {
+    Assumptions.assumeTrue(file.endsWith(".onnx") || OS.LINUX.isCurrentOs(), "needs libtorch");
     Manifest manifest = manifest("flat", file, "pixels:FP32[-1,1,8,8]", "logits:FP32[-1,10]");
     open(file.endsWith(".pt") ? new TorchBackend() : new OnnxBackend(null), manifest, DEPLOYED);
 

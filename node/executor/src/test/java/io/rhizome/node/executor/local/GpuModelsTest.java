@@ -34,11 +34,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests placement on a GPU reported by a fake nvidia-smi script. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
 class GpuModelsTest {
   private static final Device GPU = new Device(0);
   private static final Digest MODEL = id("m");

@@ -28,9 +28,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the real loader on a directory that this class writes, with shell scripts as releases. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
 final class ReleaseDirectoryTest {
   private static final String CONFIRM = "mv \"$DIR\"/trial.* \"$DIR/current\"";
   private static final String SERVE = "while :; do : >\"$DIR/serving\"; sleep 0.05; done";

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class EnrollmentFileTest {
@@ -15,6 +17,7 @@ class EnrollmentFileTest {
 
   /** The directory contains the mesh key and the whole policy. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void onlyTheNodesUserMayEnterThePolicyDirectory() throws Exception {
     Path policy = Files.createDirectory(dir.resolve("policy"));
     Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));
