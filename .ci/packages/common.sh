@@ -61,6 +61,14 @@ start_node() {
   done
 }
 
+# serve_release DIRECTORY: serves a directory on loopback, and sets RELEASE to its URL.
+serve_release() {
+  python3 -m http.server --bind 127.0.0.1 --directory "$1" $((port + 20)) >server.log 2>&1 &
+  started+=($!)
+  export RELEASE=http://127.0.0.1:$((port + 20))
+  retry curl -fs "$RELEASE/SHA256SUMS"
+}
+
 # unpack PLATFORM: unpacks that platform's archive into the directory PLATFORM.
 unpack() {
   mkdir "$1"
