@@ -76,6 +76,7 @@ class NvidiaSmiTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void readsTheVersionsOfTheDriverAndOfTheVisibleCards() throws Exception {
     String script =
         """
@@ -94,6 +95,7 @@ class NvidiaSmiTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void skipsAMalformedEntryOfThePath() throws Exception {
     write("true");
     assertThat(NvidiaSmi.find(Map.of("PATH", "/no\0path:" + directory))).isPresent();
