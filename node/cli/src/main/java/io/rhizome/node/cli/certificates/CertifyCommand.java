@@ -83,8 +83,7 @@ public final class CertifyCommand implements Callable<Integer> {
 
   @Option(
       names = "--allow-unconstrained",
-      description =
-          "With --new-authority: if a node of release 0.4 is up, make a CA that may sign for any name, although the former one could not.")
+      description = "Has no effect. Accepted for scripts of release 0.5.")
   boolean allowUnconstrained;
 
   @Option(
@@ -220,8 +219,7 @@ public final class CertifyCommand implements Callable<Integer> {
         Stream.concat(
                 scopeNames.stream(), hosts.stream().map(host -> host.replaceFirst("^\\*\\.", "")))
             .toList();
-    return new NewAuthority(directory, named, allowUnconstrained, err)
-        .create(view.snapshot(), askForStatus(up));
+    return new NewAuthority(directory, named, err).create(view.snapshot(), up);
   }
 
   /** Returns whether the key of a CA lies beside the operator's. */

@@ -3,7 +3,6 @@ package io.rhizome.node.cli.certificates;
 
 import com.google.common.net.InternetDomainName;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
@@ -12,12 +11,9 @@ import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,47 +25,21 @@ import java.util.Optional;
  *
  * @param directory the place of its files, where the former CA's certificate may still lie
  * @param named the hosts, domains and ranges that the operator names now
- * @param mayWiden whether the operator allows a CA without constraints after one with them
  */
-record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintWriter err) {
-  /** Makes the CA, with constraints unless a node that is up could not show its certificates. */
-  MeshAuthority create(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
-      throws IOException {
+record NewAuthority(Path directory, List<String> named, PrintWriter err) {
+  /** Makes the CA, which signs only for the names of the mesh. */
+  MeshAuthority create(PolicySnapshot policy, List<NodeInfo> up) throws IOException {
     return createIn(directory, policy, up);
   }
 
   /** Like {@link #create}, but leaves the former CA's files as they are. */
-  MeshAuthority createIn(Path target, PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
-      throws IOException {
+  MeshAuthority createIn(Path target, PolicySnapshot policy, List<NodeInfo> up) throws IOException {
     Optional<NameScope> former =
         MeshAuthority.certificateIn(directory).flatMap(NameScope::in).or(() -> scopeIn(policy));
-    for (NodeAnswer<StatusResponse> answer : up) {
-      StatusResponse status = answer.value();
-      if (status != null && !status.getTakesConstrainedAuthority()) {
-        if (!mayWiden && (former.isPresent() || mayHaveHadScope(policy, up))) {
-          throw new ConfigException(
-              "%s says that it runs an earlier release, which needs a CA that may sign for any name; upgrade, stop or revoke that node, or add --allow-unconstrained"
-                  .formatted(answer.name()));
-        }
-        err.println(
-            "warning: %s runs an earlier release, so the new CA may sign for any name; to limit it, upgrade all nodes and replace it again"
-                .formatted(answer.name()));
-        return MeshAuthority.loadOrCreate(target);
-      }
-    }
-    NameScope scope = scope(former, policy, up.stream().map(NodeAnswer::node).toList());
+    NameScope scope = scope(former, policy, up);
     err.println("the new CA signs only for " + scope);
     err.flush();
     return MeshAuthority.create(target, scope);
-  }
-
-  /** Without the former certificate, a protected mesh or a node with terms suggests a scope. */
-  private boolean mayHaveHadScope(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up) {
-    return !Files.exists(directory.resolve(MeshAuthority.CERTIFICATE_FILE))
-        && (policy.isProtected()
-            || up.stream()
-                .map(NodeAnswer::value)
-                .anyMatch(status -> status != null && status.getCertificateRenewersCount() > 0));
   }
 
   /**

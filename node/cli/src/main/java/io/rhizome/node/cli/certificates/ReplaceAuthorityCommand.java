@@ -3,7 +3,6 @@ package io.rhizome.node.cli.certificates;
 
 import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.base.text.Names;
-import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyOption;
@@ -14,7 +13,6 @@ import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -101,14 +99,10 @@ public final class ReplaceAuthorityCommand implements Callable<Integer> {
       return;
     }
     if (!change.isUnderWay()) {
-      var statuses =
-          NodeAnswer.askEach(
-              policy.node,
-              view.requireNodes().stream().filter(NodeChoice::isUp).toList(),
-              (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()));
+      var up = view.requireNodes().stream().filter(NodeChoice::isUp).toList();
       var unused =
-          new NewAuthority(change.directory(), names, false, spec.commandLine().getErr())
-              .createIn(change.nextDirectory(), view.snapshot(), statuses);
+          new NewAuthority(change.directory(), names, spec.commandLine().getErr())
+              .createIn(change.nextDirectory(), view.snapshot(), up);
     }
     requireNames(change);
     say(

@@ -2,9 +2,7 @@
 package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
@@ -13,7 +11,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -37,24 +34,17 @@ class NewAuthorityTest {
 
   private PolicySnapshot policy = PolicySnapshot.EMPTY;
 
-  private MeshAuthority replace(boolean upgraded) throws IOException {
-    return replace(NODE, upgraded, false);
-  }
-
-  private MeshAuthority replace(NodeInfo node, boolean upgraded, boolean mayWiden)
-      throws IOException {
+  private MeshAuthority replace(NodeInfo node) throws IOException {
     Files.deleteIfExists(dir.resolve(MeshAuthority.KEY_FILE));
-    StatusResponse status =
-        StatusResponse.newBuilder().setTakesConstrainedAuthority(upgraded).build();
-    return new NewAuthority(dir, List.of("new.example"), mayWiden, new PrintWriter(err))
-        .create(policy, List.of(new NodeAnswer<>(node, status, "")));
+    return new NewAuthority(dir, List.of("new.example"), new PrintWriter(err))
+        .create(policy, List.of(node));
   }
 
   @Test
   void keepsTheFormerScopeAndTakesNoNameOnANodesWord() throws IOException {
     var unused = MeshAuthority.create(dir, NameScope.of(List.of("old.example")));
 
-    assertThat(replace(true).scope().orElseThrow().named())
+    assertThat(replace(NODE).scope().orElseThrow().named())
         .containsExactlyInAnyOrder("old.example", "new.example");
   }
 
@@ -62,31 +52,9 @@ class NewAuthorityTest {
   void followsAnAuthorityWithoutAScopeWithTheHostsInUseAndListsThem() throws IOException {
     var unused = MeshAuthority.loadOrCreate(dir);
 
-    assertThat(replace(true).scope().orElseThrow().named())
+    assertThat(replace(NODE).scope().orElseThrow().named())
         .containsExactlyInAnyOrder("claimed.example", "new.example");
     assertThat(err.toString()).contains("claimed.example");
-  }
-
-  @Test
-  void hasNoScopeWhileANodeOfAnEarlierReleaseIsUp() throws IOException {
-    assertThat(replace(false).scope()).isEmpty();
-    assertThat(err.toString()).contains("earlier release", "any name");
-  }
-
-  @Test
-  void anAuthorityWithoutAScopeIsFollowedByAnotherBesideAnEarlierRelease() throws IOException {
-    var unused = MeshAuthority.loadOrCreate(dir);
-
-    assertThat(replace(false).scope()).isEmpty();
-  }
-
-  @Test
-  void onlyTheOperatorCanGiveUpAScope() throws IOException {
-    var unused = MeshAuthority.create(dir, NameScope.of(List.of()));
-
-    assertThatThrownBy(() -> replace(false)).hasMessageContaining("--allow-unconstrained");
-    assertThat(dir.resolve(MeshAuthority.KEY_FILE)).doesNotExist();
-    assertThat(replace(NODE, false, true).scope()).isEmpty();
   }
 
   @Test
@@ -100,8 +68,7 @@ class NewAuthorityTest {
         policy.with(
             key, new Resource(key, 1, new NodeCertificate(node.nodeId(), pem).body(), "test", 0));
 
-    assertThatThrownBy(() -> replace(false)).hasMessageContaining("--allow-unconstrained");
-    assertThat(replace(true).scope().orElseThrow().named())
+    assertThat(replace(NODE).scope().orElseThrow().named())
         .containsExactlyInAnyOrder("old.example", "new.example");
   }
 
@@ -111,7 +78,7 @@ class NewAuthorityTest {
       Files.deleteIfExists(dir.resolve(MeshAuthority.CERTIFICATE_FILE));
       NodeInfo node = NODE.toBuilder().setApiAddress(host + ":8001").build();
 
-      assertThat(replace(node, true, false).scope().orElseThrow().named())
+      assertThat(replace(node).scope().orElseThrow().named())
           .as(host)
           .containsExactly("new.example");
     }
