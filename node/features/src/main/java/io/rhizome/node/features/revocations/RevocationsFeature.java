@@ -2,7 +2,6 @@
 package io.rhizome.node.features.revocations;
 
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -156,8 +155,7 @@ public final class RevocationsFeature implements Feature {
   }
 
   private void onExchangeEnd(NodeId peer, @Nullable Throwable failure) {
-    boolean failed =
-        failure != null && Status.fromThrowable(failure).getCode() != Status.Code.UNIMPLEMENTED;
+    boolean failed = failure != null;
     if (failed) {
       log.debug("no exchange of revocations with {}", peer.shortName(), failure);
     }

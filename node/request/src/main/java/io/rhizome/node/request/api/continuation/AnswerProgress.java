@@ -23,10 +23,7 @@ public final class AnswerProgress {
   private static final CharMatcher SPACE =
       CharMatcher.whitespace().or(CharMatcher.forPredicate(Character::isWhitespace));
 
-  /**
-   * The name of the weights if the text ends with white space. A node of 0.4 would mix that with
-   * its engine's own. It finds no weights then, and refuses.
-   */
+  /** The name under which a node of 0.5 sends the weights if the text ends with white space. */
   private static final String WEIGHTS_AFTER_SPACE = "weights_after_space";
 
   private final StringBuilder text = new StringBuilder();
@@ -58,7 +55,7 @@ public final class AnswerProgress {
   ObjectNode toJson() {
     return identity
         .deepCopy()
-        .put(trimmed().equals(whole()) ? "weights" : WEIGHTS_AFTER_SPACE, weights)
+        .put("weights", weights)
         .put("text", text.toString())
         .put("text_events", textEvents)
         .put("blank_events", blankEvents)

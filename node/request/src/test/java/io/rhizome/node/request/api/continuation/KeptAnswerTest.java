@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.protocol.Reason;
@@ -98,15 +99,21 @@ class KeptAnswerTest {
   }
 
   @Test
-  void hidesTheWeightsFromOlderNodesOnlyAfterWhiteSpace() throws IOException {
+  void namesTheWeightsHoweverTheTextEnds() throws IOException {
     for (String text : List.of("a", "a ", "a\\n", "a\\u00a0")) {
       KeptAnswer answer = chat("");
       pass(answer, token(text));
 
       assertThat(progress(answer).weights()).isEqualTo("w");
-      assertThat(new String(answer.next().body(), UTF_8).contains("\"weights\""))
-          .isEqualTo(text.equals("a"));
+      assertThat(new String(answer.next().body(), UTF_8)).contains("\"weights\"");
     }
+  }
+
+  @Test
+  void readsTheWeightsThatRelease05SendsAfterWhiteSpace() {
+    var member = JsonNodeFactory.instance.objectNode().put("weights_after_space", "w");
+
+    assertThat(AnswerProgress.of(member).weights()).isEqualTo("w");
   }
 
   @Test
