@@ -38,6 +38,8 @@ final class ConcurrencyLimit implements SlotLimit {
   private double limit;
   private long changedNanos;
   private boolean changed;
+  private long firstEndNanos;
+  private boolean hasEnded;
   private long windowNanos;
   private int samples;
   private double ran;
@@ -70,12 +72,19 @@ final class ConcurrencyLimit implements SlotLimit {
       // The request was submitted under the previous limit. Counting it would correct twice.
       return;
     }
+    if (!hasEnded) {
+      hasEnded = true;
+      firstEndNanos = nowNanos;
+    }
     if (samples == 0) {
       windowNanos = nowNanos;
     }
     samples++;
     ran += Math.max(0, ranNanos);
-    took += Math.max(0, Math.max(ranNanos, tookNanos));
+    // The first requests wait for threads to start and classes to load, which shows no full
+    // executor.
+    boolean wasCold = nowNanos - tookNanos - firstEndNanos < 0;
+    took += Math.max(0, wasCold ? ranNanos : Math.max(ranNanos, tookNanos));
     if (nowNanos - windowNanos >= WINDOW_NANOS && samples >= MIN_SAMPLES) {
       double before = limit;
       adjust();

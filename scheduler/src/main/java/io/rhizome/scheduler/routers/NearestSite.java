@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.routers;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.NodeView;
@@ -24,6 +25,10 @@ import java.util.random.RandomGenerator;
  * longest. The router samples two holders of that site and picks the lower estimated latency. If
  * all holders are full, the lowest estimate of all wins.
  *
+ * <p>A holder that has never reported seems to have one worker, so the start of a burst would spill
+ * past it. The router therefore assumes {@value #ASSUMED_WORKERS} workers for it. It also probes
+ * the holder that overflow would go to, until that has reported once.
+ *
  * <p><b>Cost.</b> Inspects every holder.
  *
  * <p>Parameter: {@code full} (0.1 to 100, default 1). Stateless.
@@ -31,6 +36,9 @@ import java.util.random.RandomGenerator;
 public final class NearestSite implements Router {
   private static final String NAME = "nearest_site";
   private static final String CLOUD = "cloud";
+
+  /** The workers assumed of a holder until its first load report. */
+  private static final int ASSUMED_WORKERS = 8;
 
   private final double full;
 
@@ -63,13 +71,30 @@ public final class NearestSite implements Router {
     Candidates candidates = Candidates.of(request, view);
     String here = view.node(view.self()).map(node -> node.place().site()).orElse("");
     List<NodeView> available = new ArrayList<>(candidates.all());
-    available.removeIf(node -> node.load().pressure() >= full);
+    available.removeIf(this::isFull);
     if (available.isEmpty()) {
       return ZoneAware.chooseFaster(candidates, candidates.all(), random);
     }
     String site = Collections.min(available, byDistanceFrom(here)).place().site();
+    List<NodeId> toProbe =
+        available.stream()
+            .filter(node -> !node.place().site().equals(here))
+            .min(byDistanceFrom(here))
+            .filter(NearestSite::lacksReport)
+            .map(NodeView::id)
+            .stream()
+            .toList();
     available.removeIf(node -> !node.place().site().equals(site));
-    return ZoneAware.chooseFaster(candidates, ZoneAware.two(available, random), random);
+    return ZoneAware.chooseFaster(candidates, ZoneAware.two(available, random), random)
+        .asking(toProbe);
+  }
+
+  private boolean isFull(NodeView node) {
+    return node.load().pressure() >= (lacksReport(node) ? full * ASSUMED_WORKERS : full);
+  }
+
+  private static boolean lacksReport(NodeView node) {
+    return node.loadAgeNanos() == Long.MAX_VALUE;
   }
 
   private static Comparator<NodeView> byDistanceFrom(String site) {

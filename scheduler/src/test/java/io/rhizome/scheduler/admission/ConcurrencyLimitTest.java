@@ -94,6 +94,17 @@ class ConcurrencyLimitTest {
   }
 
   @Test
+  void theWaitsOfAColdExecutorDoNotLowerTheLimit() {
+    ConcurrencyLimit cold = new ConcurrencyLimit(16, 64);
+
+    for (long millis = 500; millis < 660; millis += 10) {
+      cold.onEnd(millis * 1_000_000, 200_000_000, millis * 1_000_000);
+    }
+
+    assertThat(cold.now()).isEqualTo(16);
+  }
+
+  @Test
   void followsAnExecutorThatLosesWorkersAndGetsThemBack() {
     Saturation load = new Saturation(16, new ConcurrencyLimit(16, 256), exponential(1));
     time.pass(10 * SECOND);
@@ -175,7 +186,7 @@ class ConcurrencyLimitTest {
   @Test
   void ignoresRequestsSubmittedUnderThePreviousLimit() {
     ConcurrencyLimit limit = new ConcurrencyLimit(64, 64);
-    end(limit, 11, 10 * MILLI, 25 * MILLI, 100 * MILLI);
+    end(limit, 11, 10 * MILLI, 40 * MILLI, 100 * MILLI);
     assertThat(limit.now()).isEqualTo(32);
     // Requests submitted before the limit changed are ignored.
     end(limit, 100, 10 * MILLI, 25 * MILLI, MILLI / 10);

@@ -10,8 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.Views;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -58,6 +60,20 @@ class NearestSiteTest {
     addHolder(2, CLOUD, 40, true);
     assertChosen(new NearestSite(), 2);
     assertChosen(new HotCold(), 2);
+  }
+
+  @Test
+  void aBurstDoesNotSpillPastASiteThatHasNotReported() {
+    addHolder(1, HERE, 1, false);
+    addHolder(3, CLOUD, 1, false);
+    views.holder(with(with(at(bare(2), MILLI, Load.UNKNOWN.plus(7)), NEAR), 7, Long.MAX_VALUE), 1);
+    Request request = Request.entering(Views.MODEL, 0, 0);
+    assertThat(new NearestSite().route(request, views.from(0), new Random(1)).ask())
+        .containsExactly(Views.node(2));
+
+    addHolder(1, HERE, 1, true);
+
+    assertChosen(new NearestSite(), 2);
   }
 
   private void addHolder(int number, Place place, long rttMillis, boolean full) {
