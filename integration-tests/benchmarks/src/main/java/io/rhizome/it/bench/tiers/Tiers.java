@@ -4,6 +4,7 @@ package io.rhizome.it.bench.tiers;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.InferResponses;
+import io.rhizome.it.NodeProcess;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
@@ -63,7 +64,12 @@ record Tiers(WanMesh mesh) implements MeshRow.Workload {
 
   private Tiers startNodes() throws IOException, InterruptedException {
     for (int i = 0; i < SITES.size(); i++) {
-      node(SITES.get(i)).process().start("--set", "executor.workers=" + WORKERS.get(i));
+      NodeProcess process = node(SITES.get(i)).process();
+      // Without the warm-up of a user's node, the region stalls at its first requests, and is full.
+      process.useShippedJit();
+      // Four optimising compilers would take both cores.
+      process.setEnvironment("RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+      process.start("--set", "executor.workers=" + WORKERS.get(i));
     }
     mesh.startAll();
     mesh.awaitMembers();
