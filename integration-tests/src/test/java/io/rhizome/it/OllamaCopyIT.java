@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
-import io.rhizome.store.FileTrees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -276,7 +275,7 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
   void anOllamaThatCannotStoreANameWithAPortFetchesNothing() throws Exception {
     String name = create(1, "refused:1b");
     Path obstacle = models(2).resolve("manifests/127.0.0.1:1");
-    FileTrees.delete(obstacle);
+    Directories.delete(obstacle);
     Files.createFile(obstacle);
     long before = fetchedBytes();
 
