@@ -275,7 +275,7 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
   void anOllamaThatCannotStoreANameWithAPortFetchesNothing() throws Exception {
     String name = create(1, "refused:1b");
     Path obstacle = models(2).resolve("manifests/127.0.0.1:1");
-    Directories.delete(obstacle);
+    Directories.delete(Files.createDirectories(obstacle));
     Files.createFile(obstacle);
     long before = fetchedBytes();
 
