@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -42,8 +43,12 @@ final class BatchTrial {
 
   private BatchTrial() {}
 
-  /** Tries a model that serves no requests yet. Blocks. */
-  static Batching decide(ResidentModel resident, ExecutorClocks clocks) throws InferenceException {
+  /**
+   * Tries a model that serves no requests yet. Blocks, but begins no call of the model once it is
+   * unwanted.
+   */
+  static Batching decide(ResidentModel resident, ExecutorClocks clocks, BooleanSupplier unwanted)
+      throws InferenceException {
     Map<String, String> parameters = resident.manifest().parameters();
     Optional<Batching> ruledOut =
         Batching.forbiddenBy(parameters).or(() -> obstacle(resident).map(Batching::off));
@@ -51,12 +56,15 @@ final class BatchTrial {
       return ruledOut.get();
     }
     LongSupplier work = clocks.workOn(resident.device());
-    int rows = Math.min(fastestRows(resident, work), Batching.allowedRows(parameters));
+    int rows =
+        Math.min(
+            fastestRows(resident, work, new StopSignal(unwanted)),
+            Batching.allowedRows(parameters));
     if (rows == 1 && !resident.steps().runsInParts()) {
       return Batching.off(NO_GAIN);
     }
     try {
-      new RowTrial(resident, work, clocks.stopAfter(ROW_TRIAL_LIMIT_NANOS))
+      new RowTrial(resident, work, clocks.stopAfter(ROW_TRIAL_LIMIT_NANOS, unwanted))
           .run(rows, BatchTrial::typicalSize);
     } catch (RowTrial.NotShownException e) {
       return Batching.off(String.valueOf(e.getMessage()));
@@ -69,17 +77,17 @@ final class BatchTrial {
   }
 
   /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
-  private static int fastestRows(ResidentModel resident, LongSupplier work)
+  private static int fastestRows(ResidentModel resident, LongSupplier work, StopSignal stop)
       throws InferenceException {
     long giveUpNanos = work.getAsLong() + BUDGET_NANOS;
     try {
       return BatchSizeSearch.mostRows(
-          rows -> time(resident, rows, work), () -> work.getAsLong() - giveUpNanos < 0);
+          rows -> time(resident, rows, work, stop), () -> work.getAsLong() - giveUpNanos < 0);
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;
       }
-      return 1; // The model rejects these sizes.
+      return 1; // The model rejects these sizes, or is unwanted.
     }
   }
 
@@ -104,14 +112,14 @@ final class BatchTrial {
     return input.shape().size() == IMAGE_RANK ? IMAGE_SIZE : LENGTH;
   }
 
-  private static long time(ResidentModel resident, int rows, LongSupplier clock)
+  private static long time(ResidentModel resident, int rows, LongSupplier clock, StopSignal stop)
       throws InferenceException {
     List<Tensor> zeros = new ArrayList<>();
     for (TensorSpec spec : resident.manifest().inputs()) {
       zeros.add(Tensors.zeros(spec, resident.model().exampleShape(spec, rows, typicalSize(spec))));
     }
     long start = clock.getAsLong();
-    resident.calls(StopSignal.never()).runInParts(zeros);
+    resident.calls(stop).runInParts(zeros);
     return clock.getAsLong() - start;
   }
 }

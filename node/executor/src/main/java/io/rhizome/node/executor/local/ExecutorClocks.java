@@ -6,6 +6,7 @@ import io.rhizome.node.executor.devices.Device;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -24,10 +25,14 @@ record ExecutorClocks(LongSupplier elapsed, LongSupplier threadCpu) {
     return device.isGpu() ? elapsed : threadCpu;
   }
 
-  /** Returns a signal that is raised after that time, and then aborts the current native call. */
-  StopSignal stopAfter(long nanos) {
+  /**
+   * Returns a signal that is raised after that time, and then aborts the current native call. It is
+   * raised sooner if the work is unwanted.
+   */
+  StopSignal stopAfter(long nanos, BooleanSupplier unwanted) {
     long start = elapsed.getAsLong();
-    StopSignal stop = new StopSignal(() -> elapsed.getAsLong() - start >= nanos);
+    StopSignal stop =
+        new StopSignal(() -> unwanted.getAsBoolean() || elapsed.getAsLong() - start >= nanos);
     CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
         .execute(stop::abortIfRaised);
     return stop;

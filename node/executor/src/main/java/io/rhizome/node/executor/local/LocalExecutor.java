@@ -45,6 +45,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,6 +96,7 @@ public final class LocalExecutor implements Executor {
   private static final class Slot {
     final CompletableFuture<Void> ready = new CompletableFuture<>();
     volatile @Nullable ResidentModel resident;
+    volatile boolean unloaded;
   }
 
   /**
@@ -198,17 +200,18 @@ public final class LocalExecutor implements Executor {
   public CompletionStage<Void> load(Digest id, Manifest manifest, Path directory, Device device) {
     Slot fresh = new Slot();
     Slot known = slots.putIfAbsent(id, fresh);
-    if (known != null) {
-      return known.ready;
+    if (known == null) {
+      loader.execute(() -> loadIntoSlot(fresh, id, manifest, directory, device));
     }
-    loader.execute(() -> loadIntoSlot(fresh, id, manifest, directory, device));
-    return fresh.ready;
+    // A caller may cancel its copy. An unload must still see the load end, to free the model.
+    return (known == null ? fresh : known).ready.copy();
   }
 
   private void loadIntoSlot(
       Slot slot, Digest id, Manifest manifest, Path directory, Device device) {
     try {
-      ResidentModel resident = loadAndWarmUp(id, manifest, directory, device);
+      ResidentModel resident =
+          loadAndWarmUp(id, manifest, directory, device, () -> closed || slot.unloaded);
       slot.resident = resident;
       slot.ready.complete(null);
     } catch (InferenceException e) {
@@ -223,7 +226,8 @@ public final class LocalExecutor implements Executor {
     }
   }
 
-  private ResidentModel loadAndWarmUp(Digest id, Manifest manifest, Path directory, Device device)
+  private ResidentModel loadAndWarmUp(
+      Digest id, Manifest manifest, Path directory, Device device, BooleanSupplier unwanted)
       throws InferenceException {
     if (closed) {
       throw closedFailure();
@@ -247,9 +251,13 @@ public final class LocalExecutor implements Executor {
         WarmUp.run(resident, clocks);
         long taken = memory.usedBytes(device) - before;
         Optional<Batching> known = trials.batching(id, manifest, device);
-        resident.setBatching(known.isPresent() ? known.get() : BatchTrial.decide(resident, clocks));
+        resident.setBatching(
+            known.isPresent() ? known.get() : BatchTrial.decide(resident, clocks, unwanted));
         resident.setIgnoresPadding(PaddingTrial.passes(resident));
-        trials.add(id, manifest, device, taken, resident.batching());
+        // A trial that was cut short says nothing about the next load.
+        if (!unwanted.getAsBoolean()) {
+          trials.add(id, manifest, device, taken, resident.batching());
+        }
       }
       good = true;
       return resident;
@@ -350,6 +358,7 @@ public final class LocalExecutor implements Executor {
     if (slot == null) {
       return CompletableFuture.completedStage(null);
     }
+    slot.unloaded = true;
     return slot.ready.handle((none, failure) -> slot.resident).thenCompose(this::free);
   }
 

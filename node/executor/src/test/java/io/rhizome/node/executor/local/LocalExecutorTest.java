@@ -23,6 +23,7 @@ import io.rhizome.node.executor.backend.EchoBackend;
 import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -264,6 +265,22 @@ class LocalExecutorTest {
     assertThat(executor.load(ID, GateBackend.MANIFEST, NOWHERE, Device.CPU).toCompletableFuture())
         .isDone();
     assertThat(executor.unload(ModelFixtures.id("other")).toCompletableFuture()).isDone();
+  }
+
+  @Test
+  void anAbandonedLoadEndsItsTrialAndFreesTheModel() throws Exception {
+    Digest id = ModelFixtures.id("rows");
+    Manifest rows = ModelFixtures.manifest("gate", "", "x:FP32[-1]", "y:FP32[-1]");
+    CompletionStage<Void> load = executor.load(id, rows, NOWHERE, Device.CPU);
+    gate.awaitRunning(1);
+
+    load.toCompletableFuture().cancel(true);
+    CompletionStage<Void> unloaded = executor.unload(id);
+    gate.open(1000);
+    await(unloaded);
+
+    assertThat(gate.freed()).isTrue();
+    assertThat(gate.runs()).isEqualTo(1);
   }
 
   @Test

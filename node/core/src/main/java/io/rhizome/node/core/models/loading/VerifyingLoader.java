@@ -97,7 +97,7 @@ public final class VerifyingLoader {
       // The load may still finish, which would leave an untracked model in memory.
       executor
           .unload(manifest.id())
-          .whenComplete((done, failure) -> LOG.info("{} took too long and was dropped", manifest));
+          .whenComplete((done, failure) -> LOG.info("dropped a model: {}", e.getMessage()));
       throw e;
     }
   }
