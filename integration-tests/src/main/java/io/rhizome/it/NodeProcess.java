@@ -132,6 +132,12 @@ public final class NodeProcess {
     quickJit = true;
   }
 
+  /** Like {@link #useQuickJit}, but leaves the warm-up as it is for other nodes. */
+  public void useQuickJitAndWarmUp() {
+    quickJit = false;
+    environment.put(JAVA_OPTS, "-XX:TieredStopAtLevel=1");
+  }
+
   /** Undoes {@link #useQuickJit} from the node's next start. */
   public void useShippedJit() {
     quickJit = false;

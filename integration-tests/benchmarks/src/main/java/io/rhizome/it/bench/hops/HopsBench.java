@@ -35,7 +35,9 @@ public final class HopsBench extends MeshBenchmark<MeshRow.Mesh> {
 
   @Override
   protected List<String> introduction() {
-    return List.of("Each node reaches only its neighbours, with a round trip of 20 ms. Rows:");
+    return List.of(
+        "Each node reaches only its neighbours, with a round trip of 20 ms. Real nodes warm up at their",
+        "start. They share one machine, so they run without the optimising compiler. Rows:");
   }
 
   @Override

@@ -36,9 +36,11 @@ record Line(WanMesh mesh, List<WanCable> cables) implements MeshRow.Workload {
     return mesh.setUp(
         () -> {
           Line line = new Line(mesh, new ArrayList<>());
+          mesh.node(1).process().useQuickJitAndWarmUp();
           mesh.startAll();
           for (int i = 2; i <= nodes; i++) {
             WanNode node = mesh.add(addHost(mesh.bed(), i));
+            node.process().useQuickJitAndWarmUp();
             line.cables.add(line.connect(i - 1, i));
             WanNode neighbour = mesh.node(i - 1);
             String site = "site=" + node.host().site().name();

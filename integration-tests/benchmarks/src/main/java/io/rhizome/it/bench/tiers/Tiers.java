@@ -66,9 +66,8 @@ record Tiers(WanMesh mesh) implements MeshRow.Workload {
     for (int i = 0; i < SITES.size(); i++) {
       NodeProcess process = node(SITES.get(i)).process();
       // Without the warm-up of a user's node, the region stalls at its first requests, and is full.
-      process.useShippedJit();
       // Four optimising compilers would take both cores.
-      process.setEnvironment("RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+      process.useQuickJitAndWarmUp();
       process.start("--set", "executor.workers=" + WORKERS.get(i));
     }
     mesh.startAll();
