@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
-/** Nodes that are each confined to one core, with MiniLM and default policy. */
+/** Nodes that are each confined to one core, with MiniLM. */
 final class PoolMesh implements MeshRow.Workload {
   static final String MODEL = RaceModel.MINILM.modelName();
   private static final double TOLERANCE = 1e-5;

@@ -62,10 +62,13 @@ record PoolRow(String name, int nodes, Measurement measurement, String method)
     // Placement would otherwise load the second copy for the demand that has just ended.
     TimeUnit.SECONDS.sleep(CALM_SECONDS);
     pool.mesh().operate(1, "policy", "rm", "Placement/one");
+    pool.mesh().operate(1, "placement", "default");
     pool.share(true);
     pool.awaitStandby();
     pool.mesh().awaitHolders(PoolMesh.MODEL, 1);
     double shared = pool.send(library);
+    // The other rows load their copies by hand.
+    pool.mesh().operate(1, "policy", "rm", "Placement/rhizome-default");
     return pool.takeFaults()
         .with("whole_ms", whole)
         .with("shared_ms", shared)
