@@ -57,7 +57,7 @@ public final class GossipLoop implements AutoCloseable {
   /** The datagrams of one {@link #pingByDatagram}, some of which may be lost by chance. */
   private static final int PINGS = 3;
 
-  /** The nonce of a ping that is a {@link #knock}. Nodes of 0.4 merely acknowledge it. */
+  /** The nonce of a ping that is a {@link #knock}. */
   private static final long KNOCK = 0x6b6e6f636b6e6f63L;
 
   private static final long KNOCK_PAUSE_MILLIS = 400;

@@ -11,7 +11,7 @@ public enum Obstacle {
   ROUTE("excluded by a Route's residency zones, tiers or security level, or by its rights"),
   DRAINING("drained or paused"),
   HAS_COPY("has a copy already"),
-  NOT_REPORTING("unreachable or of an older release"),
+  NOT_REPORTING("unreachable"),
   DECLINED("an operator unloaded or removed it there"),
   FAILED("the last load failed"),
   CRASHES(

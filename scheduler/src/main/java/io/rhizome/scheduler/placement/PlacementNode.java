@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 /**
  * A living node as the planner sees it.
  *
- * @param reporting false if only gossip tells of the node, because it runs an older release or
- *     reports to another owner; such a node gets no moves
+ * @param reporting false if only gossip tells of the node, because it is unreachable or reports to
+ *     another owner; such a node gets no moves
  */
 public record PlacementNode(
     NodeId id, Map<String, String> labels, Place place, boolean reporting, NodeReport report) {

@@ -102,7 +102,7 @@ final class ServedVersions {
     return version != null && isHeld(version, Replica.State::isServed);
   }
 
-  /** Ignores nodes of older releases: an unload there could not withdraw the further copies. */
+  /** Ignores nodes that do not report: an unload there could not withdraw the further copies. */
   private static boolean isHeld(VersionLedger version, Predicate<Replica.State> state) {
     return version.holders(state).stream().anyMatch(node -> node.node.reporting());
   }

@@ -43,8 +43,7 @@ import java.util.stream.Stream;
  *
  * <p>An idle peer that has never answered is assumed to have {@link Forecast#ASSUMED_TOKEN_NANOS},
  * so it gets a trial from the users of a clearly slower engine. This node's own engine is assumed
- * to be as fast as the best. A holder without a forecast, such as a node of 0.4, is assumed to be
- * as slow as the slowest.
+ * to be as fast as the best. A holder without a forecast is assumed to be as slow as the slowest.
  *
  * <p>Equal engines are ordered with this node first, and then by {@link Rendezvous}, so that the
  * requests of all entry nodes share one load. Thread-safe.

@@ -145,7 +145,7 @@ final class ProtectionTest {
   }
 
   @Test
-  void leavesTheModelsOfANodeOfAnOlderReleaseAlone() {
+  void leavesTheModelsOfANodeThatDoesNotReportAlone() {
     has("a1", 1, READY, true);
     mesh.node("a1").reporting = false;
     mesh.node("b1");

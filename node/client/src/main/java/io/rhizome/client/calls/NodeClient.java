@@ -154,7 +154,7 @@ public final class NodeClient implements AutoCloseable {
       if (peer.getSelf()) {
         ChallengeResponse unused = through.challenge();
       } else {
-        // Release 0.2 accepts a relayed challenge, but not this call.
+        // A signed call shows that the whole path to the peer works.
         StatusResponse unused = through.admin().status(StatusRequest.getDefaultInstance());
       }
       return through;

@@ -294,12 +294,9 @@ public final class EntryDriver<C> implements AutoCloseable {
       onEntriesChanged();
       save();
     }
-    if (answer == null && status.getCode() != Status.Code.UNIMPLEMENTED) {
+    if (answer == null) {
       started.completeExceptionally(new IOException(entry + ": " + status.getDescription()));
     } else if (wantedList && !started.isDone()) {
-      if (answer == null) {
-        report.accept(entry + " runs an earlier release, and names no other entries");
-      }
       // Queued behind the saving of the list.
       timer.execute(() -> started.complete(null));
     }
@@ -322,7 +319,7 @@ public final class EntryDriver<C> implements AutoCloseable {
     NodeAddress grpc = address(entry);
     boolean tls = grpc.transport() == Transport.TLS;
     if (answer == null) {
-      // A node of 0.2 does not name its HTTP port. By default it is the one below the gRPC port.
+      // A refusal does not name the HTTP port. By default it is the one below the gRPC port.
       return new EntryPorts(grpc, credentials(entry), ip, entry.endpoint().port() - 1, tls);
     }
     int httpPort = tls && !answer.getHttpTls() ? 0 : answer.getHttpPort();

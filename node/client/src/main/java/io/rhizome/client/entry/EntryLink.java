@@ -34,11 +34,11 @@ final class EntryLink implements AutoCloseable {
       @Nullable ListEntriesResponse answer,
       @Nullable InetAddress local,
       @Nullable InetAddress remote) {
-    /** A refusal is an answer, too: a node of 0.2 lacks the call, and a key may have expired. */
+    /** A refusal is an answer, too: the node is up, but the key may have expired. */
     boolean isAnswer() {
       return remote != null
           && switch (status.getCode()) {
-            case OK, UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, RESOURCE_EXHAUSTED -> true;
+            case OK, UNAUTHENTICATED, PERMISSION_DENIED, RESOURCE_EXHAUSTED -> true;
             default -> false;
           };
     }

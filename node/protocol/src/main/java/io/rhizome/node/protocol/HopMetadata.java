@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * alias (string)
  * </pre>
  *
- * <p>Older nodes omit trailing fields, which default to empty and to the middle priority. Extra
- * bytes from newer nodes are ignored.
+ * <p>Extra bytes from newer nodes are ignored.
  *
  * @param budgetMicros the time until the deadline; relative, because clocks may disagree
  * @param hopLimit the number of hops that the receiver may add
@@ -64,9 +63,6 @@ public record HopMetadata(
    * statistics. Older nodes read it as the lowest class.
    */
   public static final int UNCOUNTED = 255;
-
-  /** The priority assumed if the sender omits the field. */
-  private static final int MIDDLE_PRIORITY = 1;
 
   private static final byte FORMAT = 1;
   private static final int MAX_NAME_BYTES = 255;
@@ -155,11 +151,11 @@ public record HopMetadata(
         in.get(id);
         visited.add(NodeId.of(id));
       }
-      String tenant = in.hasRemaining() ? text("tenant", in) : "";
-      String origin = in.hasRemaining() ? text("origin", in) : "";
-      int priority = in.hasRemaining() ? in.get() & 0xff : MIDDLE_PRIORITY;
-      NodeId target = in.hasRemaining() ? target(in) : null;
-      String alias = in.hasRemaining() ? text("alias", in) : "";
+      String tenant = text("tenant", in);
+      String origin = text("origin", in);
+      int priority = in.get() & 0xff;
+      NodeId target = target(in);
+      String alias = text("alias", in);
       return new HopMetadata(
           budgetMicros, hopLimit, model, version, visited, tenant, origin, priority, target, alias);
     } catch (BufferUnderflowException e) {

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * format = 1 (1), outcome (1), inFlight (4), limit (4)
- * queueNanos (8), serviceNanos (8), elapsedNanos (8)
- * retryNanos (8), omitted by older nodes
+ * queueNanos (8), serviceNanos (8), elapsedNanos (8), retryNanos (8)
  * optional alternative: id (32), inFlight (4), limit (4), queue (8), service (8), age (8)
  * optional router payload: name length (1), name in UTF-8, payload length (1), payload
  * optional time of the model: tag = 77 (1), modelNanos (8)
@@ -41,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param alternative after an overload rejection, a holder that may have capacity; null if unknown
  * @param payload the payload from the receiver's router to the sender's, or null
  * @param modelNanos the mean run time of the requested model; -1 if unknown; 0 if the receiver has
- *     run no other model, and from nodes of 0.4
+ *     run no other model
  * @param timing the parts of an answered unary request's time; null from nodes up to 0.5
  * @param cost the cost of the requested model; null if it is unknown, and from nodes up to 0.5
  */
@@ -69,8 +68,7 @@ public record HopReport(
   public static final int MAX_PAYLOAD_BYTES = 64;
 
   private static final byte FORMAT = 1;
-  private static final int MIN_SIZE = 1 + 1 + 4 + 4 + 8 + 8 + 8;
-  private static final int SIZE = MIN_SIZE + 8;
+  private static final int SIZE = 1 + 1 + 4 + 4 + 8 + 8 + 8 + 8;
   private static final int ALTERNATIVE_SIZE = NodeId.BYTES + 4 + 4 + 8 + 8 + 8;
   private static final int EMPTY_PAYLOAD_SIZE = 2;
   private static final byte MODEL_TAG = 77;
@@ -310,7 +308,7 @@ public record HopReport(
    * Decodes a trailer value. Throws {@link MalformedException} if it does not follow the layout.
    */
   public static HopReport decode(byte[] value) throws MalformedException {
-    if (value.length < MIN_SIZE || value[0] != FORMAT) {
+    if (value.length < SIZE || value[0] != FORMAT) {
       throw new MalformedException(NAME + ": " + value.length + " bytes of an unknown format");
     }
     ByteBuffer in = ByteBuffer.wrap(value, 1, value.length - 1);
@@ -321,7 +319,7 @@ public record HopReport(
         Math.max(0, in.getLong()),
         Math.max(0, in.getLong()),
         Math.max(0, in.getLong()),
-        in.remaining() >= Long.BYTES ? Math.max(0, in.getLong()) : 0,
+        Math.max(0, in.getLong()),
         in.remaining() >= ALTERNATIVE_SIZE ? alternative(in) : null,
         in.hasRemaining() ? payload(in) : null,
         skipTag(in, MODEL_TAG, MODEL_SIZE) ? Math.max(-1, in.getLong()) : 0,

@@ -65,13 +65,6 @@ class HopMetadataTest {
   }
 
   @Test
-  void anOlderHeaderDefaultsToMiddlePriorityAndNoTarget() throws Exception {
-    HopMetadata hop = new HopMetadata(1, 3, "digits", 7, List.of(A), "acme", "eu", 1, null, "");
-    byte[] older = Arrays.copyOf(hop.encode(), hop.encode().length - 3);
-    assertThat(HopMetadata.decode(older)).isEqualTo(hop);
-  }
-
-  @Test
   void ignoresWhatNewerNodesAppend() throws Exception {
     HopMetadata hop = new HopMetadata(1, 0, "digits", 0, List.of(A), "", "", 1, null, "");
     byte[] longer = Arrays.copyOf(hop.encode(), hop.encode().length + 9);
@@ -95,13 +88,6 @@ class HopMetadataTest {
     assertThat(HopReport.decode(report.encode())).isEqualTo(report);
     HopReport pointing = report.with(new HopReport.Alternative(A, 1, 2, 3, 4, 5));
     assertThat(HopReport.decode(pointing.encode())).isEqualTo(pointing);
-  }
-
-  @Test
-  void anOlderReportHasNoRetryDelay() throws Exception {
-    HopReport report = new HopReport(Outcome.OVERLOADED, 5, 10, 1_000, 2_000, 3_000, 0);
-    byte[] older = Arrays.copyOf(report.encode(), report.encode().length - Long.BYTES);
-    assertThat(HopReport.decode(older)).isEqualTo(report);
   }
 
   @Test

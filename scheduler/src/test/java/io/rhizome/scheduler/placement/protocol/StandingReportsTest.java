@@ -38,7 +38,6 @@ final class StandingReportsTest {
       new PlacementAgent(mesh, policy, calls::add, new IntentRunner(self));
   private final ShardOwner owner = new ShardOwner(mesh, policy);
   private final List<Move> farIntents = new ArrayList<>();
-  private boolean ownerKeepsReports = true;
   private boolean connected = true;
   private long nowNanos;
 
@@ -79,25 +78,13 @@ final class StandingReportsTest {
 
   private ShardOwner.Answer answer(PlacementAgent.Call call) {
     return call.owner().equals(farId)
-        ? owner.onReport(
-            nowNanos,
-            selfId,
-            call.shards(),
-            call.report(),
-            ownerKeepsReports ? call.term() : ReportTerm.ROUND)
+        ? owner.onReport(nowNanos, selfId, call.shards(), call.report(), call.term())
         : new ShardOwner.Answer(List.of(), List.of(), false);
   }
 
   @Test
   void repeatsAnUnchangedReportEveryTenMinutes() {
     assertThat(run(3_600)).isEqualTo(6);
-  }
-
-  @Test
-  void reportsEachRoundToAnOwnerOfAnOlderRelease() {
-    ownerKeepsReports = false;
-
-    assertThat(run(100)).isEqualTo(100);
   }
 
   @Test
@@ -155,14 +142,6 @@ final class StandingReportsTest {
     restWithoutAMeteredLink();
 
     assertThat(run(300)).isEqualTo(10);
-  }
-
-  @Test
-  void anIdleNodeReportsEachRoundToAnOwnerOfAnOlderRelease() {
-    far.metered = false;
-    ownerKeepsReports = false;
-
-    assertThat(run(100)).isEqualTo(100);
   }
 
   @Test

@@ -95,8 +95,7 @@ final class CertificateSigner {
     MeshAuthority authority = authorityOf.apply(node);
     if (options.renewed()) {
       String pem = authority.certify(node.key(), hosts, renewers.of(node), Instant.now());
-      if (authority.scope().isPresent()
-          || pem.length() <= NodeCertificate.MAX_CHARACTERS_OF_OLDER_VOTERS) {
+      if (authority.scope().isPresent() || pem.length() <= NodeCertificate.MAX_CHARACTERS) {
         return pem;
       }
       err.println(

@@ -25,10 +25,7 @@ public record EngineRequest(String method, String path, Map<String, String> head
   /** The header that makes a node give the request to its engines, whatever it expects of them. */
   public static final String INSIST = "rhizome-insist";
 
-  /**
-   * The query of a request for the rest of an answer. Nodes of 0.3 keep any {@code _method} from
-   * their engines, which would begin a second answer.
-   */
+  /** The query of a request for the rest of an answer. */
   public static final String CONTINUE_QUERY = "?_method=continue";
 
   private static final Pattern MODEL_IN_PATH =

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * 56-63   of the digest of the engine, or the marker of an engine that is away
  * </pre>
  *
- * <p>Without weights, and from nodes of 0.3, digits 24 to 55 continue the digest of the engine.
+ * <p>Without weights, digits 24 to 55 continue the digest of the engine.
  */
 public final class EngineResidency {
   /** All models of engines have this version: engines do not count theirs. */

@@ -45,9 +45,6 @@ public record NodeCertificate(NodeId node, String pem) {
   /** The longest certificate that policy takes. */
   public static final int MAX_CHARACTERS = 30_000;
 
-  /** The longest certificate that voters of release 0.4 take. */
-  public static final int MAX_CHARACTERS_OF_OLDER_VOTERS = 4_096;
-
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Returns a certificate that policy and renewers take, or throws {@link ConfigException}. */

@@ -17,10 +17,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds out where an answered item ran, and for how long. A node of this release says both in its
- * response, or the run time in the head of an engine's answer. For an earlier release, the item's
- * latency counts, but no more than the run time that the holders report, which leaves out their
- * queue. Thread-safe.
+ * Finds out where an answered item ran, and for how long. A node says both in its response, or the
+ * run time in the head of an engine's answer. If an answer has no run time, the item's latency
+ * counts, but no more than the run time that the holders report, which leaves out their queue.
+ * Thread-safe.
  */
 final class ItemMeter {
   private static final double NANOS_PER_SECOND = 1e9;

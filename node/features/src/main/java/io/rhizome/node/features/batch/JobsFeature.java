@@ -76,7 +76,6 @@ public final class JobsFeature implements Feature {
   private final Membership membership;
   private final SitePolls polls;
   private final IgniteSite site;
-  private final SiteClock clock;
   private final JobRunner runner;
   private final JournalReconciler reconciler;
   private final Offloader offloader;
@@ -119,7 +118,8 @@ public final class JobsFeature implements Feature {
     Journal journal =
         Journal.open(
             directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
-    this.clock = new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
+    SiteClock clock =
+        new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.site =
         new IgniteSite(
             new SiteNode(
@@ -295,13 +295,6 @@ public final class JobsFeature implements Feature {
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     if (enabled) {
-      // Peers of release 0.3 tell their clocks only to the job store, and not with their reports.
-      clock
-          .warning()
-          .ifPresent(
-              fault ->
-                  problems.add(
-                      ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
       site.warning()
           .ifPresent(fault -> problems.add(storeProblem(fault, membership.get(), peers::isOfSite)));
       unwrittenSummary.get().ifPresent(problems::add);

@@ -27,7 +27,7 @@ final class KeptJobs implements StartConditions {
     this.copies = copies;
   }
 
-  /** A site of release 0.3 may have sent a part whose model cannot come here. */
+  /** A job is not kept if its model cannot come here, as after a change of policy. */
   private boolean isKept(JobSpec spec) {
     if (!offloader.keepsInSite(spec.id())) {
       return false;

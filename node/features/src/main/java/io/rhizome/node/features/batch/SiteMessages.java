@@ -45,18 +45,11 @@ final class SiteMessages {
     return Job.read(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
 
-  /**
-   * Encodes a report. A node with a store is {@code used} only once it runs, or a new node of
-   * release 0.3 would found a cluster of its own.
-   */
   static GetPartResponse toMessage(SitePeer.Part part, long wallMillis) {
     GetPartResponse.Builder message =
         GetPartResponse.newBuilder()
             .setHost(part.store().getHostString())
             .setPort(part.store().getPort())
-            .setUsed(
-                part.phase() != StorePhase.CLOSED
-                    && (part.group().isPresent() || part.revision() == 0))
             .setPhase(toMessage(part.phase()))
             .setRevision(part.revision())
             .setSummary(part.summary())
@@ -85,8 +78,7 @@ final class SiteMessages {
 
   private static StorePhase phase(GetPartResponse message) {
     return switch (message.getPhase()) {
-      case JOB_STORE_PHASE_UNSPECIFIED -> message.getUsed() ? StorePhase.OPEN : StorePhase.CLOSED;
-      case JOB_STORE_PHASE_OPEN, UNRECOGNIZED -> StorePhase.OPEN;
+      case JOB_STORE_PHASE_OPEN, JOB_STORE_PHASE_UNSPECIFIED, UNRECOGNIZED -> StorePhase.OPEN;
       case JOB_STORE_PHASE_IDLE -> StorePhase.IDLE;
       case JOB_STORE_PHASE_FROZEN -> StorePhase.FROZEN;
       case JOB_STORE_PHASE_CLOSED -> StorePhase.CLOSED;

@@ -119,7 +119,7 @@ public final class PlacementDriver implements AutoCloseable {
   CompletableFuture<ShardOwner.Answer> onReport(
       NodeId from, Shards shards, NodeReport report, ReportTerm term) {
     if (view.isOutOfSight(from)) {
-      // Only release 0.4 reports to another leaf.
+      // The sender's policy may not say yet that both sites are leaves.
       return CompletableFuture.failedFuture(
           new IllegalStateException("this node plans for no other leaf"));
     }

@@ -67,8 +67,7 @@ public final class DeliveredPolicy {
 
   /**
    * Returns the policy to deliver to the nodes of one site. That is their excerpt if voters would
-   * send them one without far nodes. A leaf cuts none, because it cannot see which far nodes run
-   * release 0.4.
+   * send them one without far nodes. A node that has only an excerpt itself cuts none.
    */
   public PolicyImage cutFor(List<NodeId> site, PolicyImage whole) {
     return !quorum.store().snapshot().isExcerpt() && site.stream().allMatch(takesExcerpt)

@@ -69,9 +69,8 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
         observer,
         caller -> {
           ChunkIndex index = models.index(caller, digest("file", request.getFile()));
-          ChunkIndex sent = request.getWithPrefixes() ? index : new ChunkIndex(index.chunks());
           return GetChunkIndexResponse.newBuilder()
-              .setIndex(UnsafeByteOperations.unsafeWrap(sent.encode()))
+              .setIndex(UnsafeByteOperations.unsafeWrap(index.encode()))
               .build();
         });
   }

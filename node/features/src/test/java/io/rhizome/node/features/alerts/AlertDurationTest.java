@@ -102,7 +102,7 @@ class AlertDurationTest {
   }
 
   @Test
-  void aProblemOfRelease03NeedsTwoReportsInARow() {
+  void aProblemWithoutADurationNeedsTwoReportsInARow() {
     mesh.report("b").addProblems(DOWN.toMessage());
     mesh.run(60);
     mesh.report("b").clearProblems();

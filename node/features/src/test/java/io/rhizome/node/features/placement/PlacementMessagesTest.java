@@ -50,7 +50,7 @@ class PlacementMessagesTest {
   }
 
   @Test
-  void keepsFetchesOutOfTheIntentsThatRelease02Reads() {
+  void sendsFetchesApartFromTheOtherIntents() {
     NodeId node = NodeId.of(new byte[NodeId.BYTES]);
     Move fetch = new Move(Move.Action.FETCH, KEY, node, Move.Reason.SPREAD, PROFILE, false, 0);
     ShardOwner.Answer answer = new ShardOwner.Answer(List.of(fetch), List.of(), false);

@@ -34,8 +34,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A node does not write from the moment when it reads its summary. So if all summaries are
  * equal, none lacks a write. A new node has no summary, and one that missed a job has an old one.
- * Either opens the store, and gets its replicas. A node of release 0.3 is always OPEN once it knows
- * of a job.
+ * Either opens the store, and gets its replicas.
  *
  * <p>Time is passed in. Not thread-safe.
  */

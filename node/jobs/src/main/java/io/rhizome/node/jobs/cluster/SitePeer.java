@@ -15,8 +15,7 @@ public record SitePeer(String name, Optional<Part> said) {
    * A node's report about its store.
    *
    * @param store the unresolved discovery address
-   * @param revision grows with each change of its store's baseline; 0 without a store, and for
-   *     releases before 0.4
+   * @param revision grows with each change of its store's baseline; 0 without a store
    * @param summary the digest of its summary in the phases FROZEN and CLOSED; empty if it has none
    * @param group the cluster that it belongs to, if any
    */

@@ -51,7 +51,7 @@ final class PartCharges {
     }
   }
 
-  /** A site of release 0.3 measures nothing, and is charged the job's mean run time elsewhere. */
+  /** A site that has not reported its usage yet is charged the job's mean run time elsewhere. */
   private Usage runs(String site, int items) throws JobException {
     long now = context.clock().millis();
     boolean measured = reported.items() > 0;

@@ -117,18 +117,18 @@ final class ClosingTest {
   }
 
   @Test
-  void staysOpenWhileAJobRunsOrReplicasMoveOrANodeOfAnEarlierReleaseIsThere() throws Exception {
+  void staysOpenWhileAJobRunsOrReplicasMoveOrOneNodeUsesTheStore() throws Exception {
     site.open("a").add(FIRST);
     site.pass(LONG);
     site.rebalancing = true;
     site.store.cancel(FIRST, true);
     site.pass(LONG);
-    site.old.add("b");
+    site.busy.add("b");
     site.rebalancing = false;
     site.pass(LONG);
     assertThat(site.names()).allMatch(name -> site.storeAt(name).isPresent());
 
-    site.old.clear();
+    site.busy.clear();
     assertThatAllCloseWith(FIRST);
     assertThat(site.starts).isEqualTo(3);
   }

@@ -35,8 +35,8 @@ final class VirtualSite {
   /** The nodes that neither reach others nor are reached. */
   final Set<String> cut = new TreeSet<>();
 
-  /** The nodes that report as release 0.3 does. */
-  final Set<String> old = new TreeSet<>();
+  /** The nodes that use the store at every step. */
+  final Set<String> busy = new TreeSet<>();
 
   final Set<String> revoked = new TreeSet<>();
   final MemoryJobStore store = new MemoryJobStore();
@@ -142,7 +142,7 @@ final class VirtualSite {
       IgniteSite node = each.getValue();
       node.tick();
       if (storeAt(each.getKey()).isPresent()) {
-        if (old.contains(each.getKey())
+        if (busy.contains(each.getKey())
             || store.jobs().stream().anyMatch(job -> !job.cancelled())) {
           node.use();
         } else {

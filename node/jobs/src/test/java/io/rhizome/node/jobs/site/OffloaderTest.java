@@ -232,7 +232,7 @@ final class OffloaderTest {
     assertThat(status().outlook().sites())
         .extracting(choice -> choice.planned().items())
         .containsExactly(0, ITEMS);
-    assertThat(part().spec().placement().finishBy()).as("release 0.3 must read it").isEmpty();
+    assertThat(part().spec().placement().finishBy()).isEmpty();
     awaitSouthDone();
     await().until(() -> south.jobs.status(part().id()).bill().total().items() == ITEMS - 1);
     offloader.once();

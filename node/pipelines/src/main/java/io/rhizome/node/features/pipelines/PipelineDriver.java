@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -266,10 +265,8 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
             ? sites.mayHaveRun(pipeline.spec, from)
             : sites.mayClaim(pipeline.spec, from))) {
       long now = node.runtime().nanos();
-      // An owner of release 0.3 sends no notes, and outdates ours all the same.
-      if (serials != null || claim == Claim.FLOWING) {
-        pipeline.messageIds.onNotes(
-            now, Objects.requireNonNullElse(serials, MessageSerials.getDefaultInstance()));
+      if (serials != null) {
+        pipeline.messageIds.onNotes(now, serials);
       }
       pipeline.onClaim(now, from, claim);
       Optional.ofNullable(all.getDevicesMap().get(name)).ifPresent(pipeline::onDevices);

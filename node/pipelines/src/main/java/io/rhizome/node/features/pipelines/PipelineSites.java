@@ -54,7 +54,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   /**
    * Returns why a node may not hand over a pipeline's results. Any site may run a pipeline without
    * a source. In a mesh that is not protected, a node with all rights may also bring results from
-   * the site that the pipeline had before, as in release 0.4.
+   * the site that the pipeline had before.
    */
   Optional<String> objectionToResults(PipelineSpec spec, NodeId sender, EnrolledMembers enrolled) {
     boolean anySite =

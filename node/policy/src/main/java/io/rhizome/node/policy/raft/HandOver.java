@@ -38,8 +38,7 @@ import org.slf4j.LoggerFactory;
  *   <li>It waits for the new leader, who may need its vote.
  * </ol>
  *
- * <p>Voters up to release 0.3 reject both messages, and hold an ordinary election. A voter that is
- * stopping never stands for one.
+ * <p>A voter that is stopping never stands for one.
  */
 final class HandOver implements RaftInterceptor {
   private static final Logger log = LoggerFactory.getLogger(HandOver.class);

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -42,10 +42,7 @@ final class VoterProbes {
   /** Shorter than the silence after which a connection sends pings of its own. */
   private static final long REST_NANOS = 8_000_000_000L;
 
-  /**
-   * Ends the answer of a voter that takes slow heartbeats. Voters up to release 0.3 neither send
-   * nor read it.
-   */
+  /** Ends each answer. A leader of release 0.5 slows its heartbeats only if it finds this byte. */
   private static final byte TAKES_SLOW_HEARTBEATS = 1;
 
   private static final int MAX_VOTERS = 64;
@@ -62,11 +59,8 @@ final class VoterProbes {
 
   private final Runnable measured;
 
-  /**
-   * The voters that answered their last probe in a short time, and whether each takes slow
-   * heartbeats.
-   */
-  private final Map<NodeId, Boolean> near = new ConcurrentHashMap<>();
+  /** The voters that answered their last probe in a short time. */
+  private final Set<NodeId> near = ConcurrentHashMap.newKeySet();
 
   private @Nullable Future<?> timer;
   private volatile boolean resting;
@@ -99,13 +93,13 @@ final class VoterProbes {
     }
   }
 
-  /** Returns whether all other voters are near, and take slow heartbeats. */
+  /** Returns whether all other voters are near enough for slow heartbeats. */
   boolean allowSlowHeartbeats() {
-    return areNear(others.get()) && !near.containsValue(false);
+    return areNear(others.get());
   }
 
   private boolean areNear(SortedSet<NodeId> voters) {
-    return near.keySet().containsAll(voters) && timeouts.slowest() <= SHORT_NANOS;
+    return near.containsAll(voters) && timeouts.slowest() <= SHORT_NANOS;
   }
 
   private synchronized void measureAfter(long nanos, boolean rest) {
@@ -121,7 +115,7 @@ final class VoterProbes {
     boolean rest = !all.isEmpty() && areNear(all); // A new voter may not know the others yet.
     measureAfter(rest ? REST_NANOS : PAUSE_NANOS, rest);
     timeouts.onVoters(all);
-    near.keySet().retainAll(all);
+    near.retainAll(all);
     for (NodeId node : all) {
       long sentNanos = nanoTime.getAsLong();
       var unused =
@@ -132,7 +126,7 @@ final class VoterProbes {
 
   private void onMeasured(NodeId node, long sentNanos, byte @Nullable [] answer) {
     if (answer != null && nanoTime.getAsLong() - sentNanos <= SHORT_NANOS) {
-      near.put(node, answer.length % NodeId.BYTES != 0);
+      near.add(node);
     } else {
       near.remove(node);
       hurry();

@@ -5,7 +5,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.simulator.SimNetwork;
 import java.net.ConnectException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -27,7 +26,6 @@ final class VirtualWires {
   private final VirtualWorld world;
   private final SimNetwork network;
   private final SortedMap<NodeId, Server> servers = new TreeMap<>();
-  private List<String> unknownSubjects = List.of();
   private final TreeSet<NodeId> stalled = new TreeSet<>();
   private final List<Runnable> held = new ArrayList<>();
   private Weather weather = Weather.CALM;
@@ -80,14 +78,6 @@ final class VirtualWires {
   void cutLink(NodeId one, NodeId other) {
     network.heal();
     network.partition(List.of(one.toString()), List.of(other.toString()));
-  }
-
-  /**
-   * Makes all nodes reject the subjects that release 0.3 does not know, and answer probes as it
-   * does.
-   */
-  void actAsRelease03() {
-    unknownSubjects = List.of("resigned", "campaign");
   }
 
   /** Holds a node's messages back until {@link #heal}, as TCP does during a short outage. */
@@ -182,7 +172,7 @@ final class VirtualWires {
       byte[] body,
       CompletableFuture<byte[]> answer) {
     Server server = servers.get(to);
-    if (server == null || unknownSubjects.contains(subject)) {
+    if (server == null) {
       send(
           to,
           from,
@@ -212,19 +202,12 @@ final class VirtualWires {
         server
             .handler
             .handle(from, subject, body)
-            .thenApply(got -> asReleased(subject, got))
             .whenComplete(
                 (got, error) -> {
                   if (!isLost(to, subject)) {
                     send(to, from, caller, () -> answer(answer, got, error));
                   }
                 });
-  }
-
-  private byte[] asReleased(String subject, byte[] answer) {
-    return subject.equals(VoterProbes.SUBJECT) && !unknownSubjects.isEmpty()
-        ? Arrays.copyOf(answer, answer.length / NodeId.BYTES * NodeId.BYTES)
-        : answer;
   }
 
   private static void answer(

@@ -41,20 +41,12 @@ public final class WalkScenarios extends WalkedMesh {
             case "compaction" -> scenarios.compaction();
             case "replay" -> scenarios.replay();
             case "replay of a snapshot" -> scenarios.replayOfASnapshot();
-            case "idle" -> scenarios.idle(2);
-            case "idle beside release 0.3" -> {
-              scenarios.wires.actAsRelease03();
-              scenarios.idle(4);
-            }
+            case "idle" -> scenarios.idle();
             case "idle leader is lost" -> scenarios.idleLeaderIsLost();
             case "idle leader is cut off" -> scenarios.idleLeaderIsCutOff();
             case "idle links turn slow" -> scenarios.idleLinksTurnSlow();
             case "broken link" -> scenarios.brokenLink();
-            case "hand-over" -> scenarios.handOver(100 * MILLIS);
-            case "hand-over to release 0.3" -> {
-              scenarios.wires.actAsRelease03();
-              scenarios.handOver(4 * SECONDS);
-            }
+            case "hand-over" -> scenarios.handOver();
             case "all stop" -> scenarios.allStop();
             case "commit notice" -> scenarios.commitNotice();
             case "minority" -> scenarios.minority();
@@ -188,7 +180,7 @@ public final class WalkScenarios extends WalkedMesh {
   /**
    * Idle voters keep their leader and a current policy, with few messages and no task for Atomix.
    */
-  private void idle(int heartbeatsPerSecond) {
+  private void idle() {
     WalkingVoter first = leader();
     write(first, 9);
     pass(30 * SECONDS);
@@ -205,7 +197,7 @@ public final class WalkScenarios extends WalkedMesh {
 
     appends = wires.delivered("append") - appends;
     probes = wires.delivered(VoterProbes.SUBJECT) - probes;
-    check(appends == 2 * 40 * heartbeatsPerSecond, "%d appends in 40 s", appends);
+    check(appends == 2 * 40 * 2, "%d appends in 40 s", appends);
     check(probes == 6 * 5, "%d probes in 40 s", probes);
     check(world.contextTasks() == tasks, "a thread of Atomix had work");
     check(first.leads() && first.voter.term() == 1, "somebody else leads");
@@ -256,7 +248,7 @@ public final class WalkScenarios extends WalkedMesh {
   }
 
   /** Each leader in turn is stopped during a write, which still commits. */
-  private void handOver(long withinNanos) {
+  private void handOver() {
     for (int i = 0; i < 6; i++) {
       WalkingVoter first = leader();
       WalkingVoter other = voter(first.node.equals(node(3)) ? node(2) : node(3));
@@ -266,7 +258,7 @@ public final class WalkScenarios extends WalkedMesh {
       propose(other, "m", 9, Change.ANY);
       pass(i * MILLIS);
       CompletableFuture<Void> done = first.handOver();
-      pass(withinNanos, "it has handed over", done::isDone);
+      pass(100 * MILLIS, "it has handed over", done::isDone);
       kill(first);
       check(voters.values().stream().anyMatch(v -> v.leads()), "nobody leads");
       pass(SECONDS, "the write commits", () -> sequence.version() > before);

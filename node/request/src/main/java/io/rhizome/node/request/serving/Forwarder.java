@@ -142,7 +142,7 @@ public interface Forwarder {
       return Prompt.NONE;
     }
 
-    /** Receives the answer about the prompt, before {@link #onLoad}. Nodes of 0.2 give none. */
+    /** Receives the answer about the prompt, before {@link #onLoad}. */
     default void onCache(CacheReport report, Load load) {}
 
     /** Receives what the peer expects of its engine, or null, before {@link #onLoad}. */

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A firewall that appears under a running node spares its open connections, and its own probes
  * keep gossip's way open, so nobody suspects it. Only new connections fail. The node therefore also
- * asks after a peer has knocked because it could not connect. Nodes of 0.4 do not knock, so it asks
- * after any peer's start as well, but not across a metered link.
+ * asks after a peer has knocked because it could not connect. The firewall may drop the datagrams
+ * of a knock too, so the node asks after any peer's start as well, but not across a metered link.
  */
 final class DialBackCheck {
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);

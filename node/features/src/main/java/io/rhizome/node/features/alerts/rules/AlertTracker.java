@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * firing  -> none      the condition has ended, or its rule: a notice for those that were told
  * </pre>
  *
- * <p>The node that has a problem measures how long it has held. If it does not, as for an objective
- * or a node of release 0.3, the time from the first observation to the last one counts. A problem
- * that held long enough and ended between two reports fires once, and then resolves.
+ * <p>The node that has a problem measures how long it has held. If it does not, as for an
+ * objective, the time from the first observation to the last one counts. A problem that held long
+ * enough and ended between two reports fires once, and then resolves.
  *
  * <p>Both owners produce every notice; {@link DeliveryLog} keeps the second from sending it again.
  * A former owner follows its firing alerts to their end, because the new owners may never have seen

@@ -20,7 +20,7 @@ public interface StreamReply {
 
   /**
    * The header with the microseconds from giving a request of the class batch to a loaded engine
-   * until its answer began. Without streaming, that is the run time. Omitted before 0.5.
+   * until its answer began. Without streaming, that is the run time.
    */
   String ENGINE_MICROS = "rhizome-engine-micros";
 

@@ -35,8 +35,8 @@ public final class InferenceCodec {
   private static final String CLASSES = "classification";
 
   /**
-   * Bounds the typed contents that a node of release 0.2 forwards. Later entry nodes convert large
-   * contents themselves, within their request limit.
+   * Bounds the typed contents that are converted here. An entry node converts large contents
+   * itself, within its request limit, but a faulty peer may forward them as they are.
    */
   private static final int MAX_CONVERTED_BYTES = 32 << 20;
 
