@@ -58,11 +58,11 @@ import org.jspecify.annotations.Nullable;
 public record RoutingScenario(
     String name,
     String about,
-    int servers,
+    @Nullable Integer servers,
     @Nullable Multiple load,
     List<Region> regions,
     int clients,
-    int workers,
+    Integer workers,
     @Nullable Duration service,
     Distribution distribution,
     Boolean admission,
@@ -83,7 +83,7 @@ public record RoutingScenario(
     boolean repeatable,
     Duration deadline,
     Duration warmUp,
-    int requests)
+    Integer requests)
     implements AnyScenario {
   private static final int MAX_SERVERS = 5_000;
   private static final int MAX_CLIENTS = 5_000;
@@ -101,7 +101,7 @@ public record RoutingScenario(
    * @param servers the number of servers
    * @param load the region's arrival rate relative to its mean capacity
    */
-  public record Region(String name, int servers, Multiple load) {
+  public record Region(String name, Integer servers, Multiple load) {
     public Region {
       if (name == null || name.isBlank()) {
         throw new IllegalArgumentException("name is missing; write for example name: eu");
@@ -137,7 +137,7 @@ public record RoutingScenario(
    * @param copied the share of the requests that also go to the rest of their group; default 0.
    *     Copies add to the load, and their latency is not measured.
    */
-  public record Replicas(int count, Share copied) {
+  public record Replicas(Integer count, Share copied) {
     public Replicas {
       requireRange("count", count, MAX_SERVERS, "count: 3");
       copied = SetupFields.or(copied, new Share(0));
@@ -154,8 +154,9 @@ public record RoutingScenario(
   public record TwoSpeeds(Multiple speed, Duration every) {
     public TwoSpeeds {
       SetupFields.require(speed != null, "speed is missing; write for example speed: 300%");
+      SetupFields.required("every", every, "every: 500ms");
       SetupFields.require(
-          every != null && every.toMillis() > 0 && every.compareTo(MAX_DURATION) <= 0,
+          every.toMillis() > 0 && every.compareTo(MAX_DURATION) <= 0,
           "every must be from 1ms to 1h; write for example every: 500ms");
     }
   }
@@ -171,7 +172,8 @@ public record RoutingScenario(
       if (share == null) {
         throw new IllegalArgumentException("share is missing; write for example share: 50%");
       }
-      if (speed == null || speed.value() <= 0) {
+      SetupFields.required("speed", speed, "speed: 50%");
+      if (speed.value() <= 0) {
         throw new IllegalArgumentException("speed must be above 0; write for example speed: 50%");
       }
     }
@@ -189,7 +191,8 @@ public record RoutingScenario(
       if (share == null) {
         throw new IllegalArgumentException("share is missing; write for example share: 100%");
       }
-      if (loading == null || loading.isZero() || loading.compareTo(MAX_DURATION) > 0) {
+      SetupFields.required("loading", loading, "loading: 3s");
+      if (loading.isZero() || loading.compareTo(MAX_DURATION) > 0) {
         throw new IllegalArgumentException(
             "loading must be above 0 and at most 60 m; write for example loading: 3s");
       }
@@ -212,15 +215,15 @@ public record RoutingScenario(
      */
     public Antagonists(@Nullable Share least, @Nullable Share most, @Nullable Duration lasts) {
       this.least = Objects.requireNonNullElse(least, new Share(0));
-      if (most == null || most.value() >= 1 || most.value() < this.least.value()) {
+      this.most = SetupFields.required("most", most, "most: 50%");
+      if (this.most.value() >= 1 || this.most.value() < this.least.value()) {
         throw new IllegalArgumentException(
             "most must be from least to below 100%; write for example most: 50%");
       }
-      if (lasts == null || lasts.isZero()) {
+      this.lasts = SetupFields.required("lasts", lasts, "lasts: 10s");
+      if (this.lasts.isZero()) {
         throw new IllegalArgumentException("lasts must be above 0; write for example lasts: 10s");
       }
-      this.most = most;
-      this.lasts = lasts;
     }
   }
 
@@ -232,11 +235,11 @@ public record RoutingScenario(
   public RoutingScenario(
       @Nullable String name,
       @Nullable String about,
-      int servers,
+      @Nullable Integer servers,
       @Nullable Multiple load,
       @Nullable List<Region> regions,
       int clients,
-      int workers,
+      @Nullable Integer workers,
       @Nullable Duration service,
       @Nullable Distribution distribution,
       @Nullable Boolean admission,
@@ -257,7 +260,7 @@ public record RoutingScenario(
       boolean repeatable,
       @Nullable Duration deadline,
       @Nullable Duration warmUp,
-      int requests) {
+      @Nullable Integer requests) {
     this.name = Objects.requireNonNullElse(name, "routing");
     this.about = Objects.requireNonNullElse(about, "");
     this.servers = servers;
@@ -265,7 +268,6 @@ public record RoutingScenario(
     this.regions = regions == null ? List.of() : List.copyOf(regions);
     this.clients =
         SetupFields.whole("clients", clients, 0, 0, MAX_CLIENTS / Math.max(1, this.regions.size()));
-    this.workers = workers;
     this.distribution = SetupFields.or(distribution, Distribution.ofShape("exponential"));
     this.admission = SetupFields.or(admission, true);
     this.queue = SetupFields.queue(queue, this.admission);
@@ -284,19 +286,18 @@ public record RoutingScenario(
     this.loss = Objects.requireNonNullElse(loss, new Share(0));
     this.repeatable = repeatable;
     this.warmUp = Objects.requireNonNullElse(warmUp, Duration.ofSeconds(10));
-    this.requests = requests;
     requirePlaces();
     requireReplicas();
     SetupFields.require(
         fluctuation == null || antagonists == null,
         "fluctuation and antagonists both set the speeds of the servers; remove one");
-    requireRange("workers", workers, MAX_WORKERS, "workers: 4");
+    this.workers = requireRange("workers", workers, MAX_WORKERS, "workers: 4");
     this.service =
         service == null && !this.distribution.file().isEmpty()
             ? null
             : within("service", service, null, "service: 100ms");
     this.deadline = within("deadline", deadline, Duration.ofSeconds(10), "deadline: 10s");
-    requireRange("requests", requests, MAX_REQUESTS, "requests: 20000");
+    this.requests = requireRange("requests", requests, MAX_REQUESTS, "requests: 20000");
     if (service != null) {
       requireShortWarmUp(service.toNanos());
     }
@@ -313,9 +314,9 @@ public record RoutingScenario(
 
   private static Duration within(
       String field, @Nullable Duration given, @Nullable Duration absent, String example) {
-    Duration value = given == null ? absent : given;
+    Duration value = SetupFields.required(field, given == null ? absent : given, example);
     Duration most = field.equals("service") ? MAX_SERVICE : MAX_DURATION;
-    if (value == null || value.isZero() || value.compareTo(most) > 0) {
+    if (value.isZero() || value.compareTo(most) > 0) {
       throw new IllegalArgumentException(
           "%s must be above 0 and at most %d m; write for example %s"
               .formatted(field, most.toMinutes(), example));
@@ -334,8 +335,9 @@ public record RoutingScenario(
       }
       return;
     }
-    if (servers != 0 || load != null) {
-      String which = servers != 0 ? "servers" : "load";
+    boolean hasServers = servers != null && servers != 0;
+    if (hasServers || load != null) {
+      String which = hasServers ? "servers" : "load";
       throw new IllegalArgumentException(
           which + " must be set per region if regions are given; remove it here");
     }
@@ -363,16 +365,18 @@ public record RoutingScenario(
     }
   }
 
-  private static void requireServers(int servers) {
+  private static void requireServers(@Nullable Integer servers) {
     requireRange("servers", servers, MAX_SERVERS, "servers: 100");
   }
 
-  private static void requireRange(String field, int value, int most, String example) {
+  private static int requireRange(String field, @Nullable Integer given, int most, String example) {
+    int value = SetupFields.required(field, given, example);
     if (value < 1 || value > most) {
       throw new IllegalArgumentException(
           "%s must be 1 to %d, not %d; write for example %s"
               .formatted(field, most, value, example));
     }
+    return value;
   }
 
   private int totalServers() {
@@ -382,7 +386,9 @@ public record RoutingScenario(
   /** Returns the regions, or a single unnamed region if none is configured. */
   private List<Region> places() {
     Multiple all = load;
-    return regions.isEmpty() && all != null ? List.of(new Region("-", servers, all)) : regions;
+    return regions.isEmpty() && servers != null && all != null
+        ? List.of(new Region("-", servers, all))
+        : regions;
   }
 
   private double speed(int number) {

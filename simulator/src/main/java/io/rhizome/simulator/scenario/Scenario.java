@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record Scenario(
     String name,
     String about,
-    int nodes,
+    Integer nodes,
     Network network,
     GossipConfig gossip,
     boolean sealed,
@@ -57,7 +57,7 @@ public record Scenario(
   public Scenario(
       @Nullable String name,
       @Nullable String about,
-      int nodes,
+      @Nullable Integer nodes,
       @Nullable Network network,
       @Nullable GossipConfig gossip,
       boolean sealed,
@@ -66,7 +66,8 @@ public record Scenario(
       @Nullable Mode mode,
       @Nullable Duration convergeWithin,
       @Nullable Expect expect) {
-    if (nodes < 2 || nodes > MAX_NODES) {
+    this.nodes = SetupFields.required("nodes", nodes, "nodes: 20");
+    if (this.nodes < 2 || this.nodes > MAX_NODES) {
       throw new IllegalArgumentException(
           "nodes must be 2 to " + MAX_NODES + ", not " + nodes + "; write for example nodes: 20");
     }
@@ -75,7 +76,6 @@ public record Scenario(
     }
     this.name = Objects.requireNonNullElse(name, "scenario");
     this.about = Objects.requireNonNullElse(about, "");
-    this.nodes = nodes;
     this.network = Objects.requireNonNullElse(network, Network.DEFAULT);
     this.gossip = Objects.requireNonNullElse(gossip, GossipConfig.defaults());
     this.sealed = sealed;
@@ -138,9 +138,10 @@ public record Scenario(
      * @param kilobits the kilobits per second in each direction
      * @param queueBytes the queue size, beyond which packets are dropped; default 64 KiB
      */
-    public record SlowLinks(HostSelector hosts, long kilobits, @Nullable Long queueBytes) {
+    public record SlowLinks(HostSelector hosts, Long kilobits, @Nullable Long queueBytes) {
       public SlowLinks {
         ScenarioStep.require("hosts", hosts, "n05");
+        ScenarioStep.require("kilobits", kilobits, "256");
         if (kilobits < 1) {
           throw new IllegalArgumentException("kilobits must be at least 1, not " + kilobits);
         }

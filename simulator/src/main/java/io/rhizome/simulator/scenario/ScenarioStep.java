@@ -93,10 +93,7 @@ public record ScenarioStep(
 
   /** Refuses a record that lacks a field, naming the field and the remedy. */
   static void require(String field, @Nullable Object value, String example) {
-    if (value == null) {
-      throw new IllegalArgumentException(
-          "%s is missing; write for example %s: %s".formatted(field, field, example));
-    }
+    SetupFields.required(field, value, field + ": " + example);
   }
 
   /** Returns all host selectors of this step. */

@@ -16,6 +16,14 @@ final class SetupFields {
     return given == null ? otherwise : given;
   }
 
+  /** Returns a field that has no default. The example shows the field with a value. */
+  static <T> T required(String field, @Nullable T given, String example) {
+    if (given == null) {
+      throw new IllegalArgumentException(field + " is missing; write for example " + example);
+    }
+    return given;
+  }
+
   static <T> List<T> list(@Nullable List<T> given) {
     return given == null ? List.of() : List.copyOf(given);
   }

@@ -212,26 +212,29 @@ class RoutingScenarioTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "workers: 2|f.yaml:1: servers must be 1 to 5000, not 0; write for example servers: 100",
+        "workers: 2|f.yaml:1: servers is missing; write for example servers: 100",
+        "servers: 0|f.yaml:2: servers must be 1 to 5000, not 0; write for example servers: 100",
+        "servers: 3; load: 1|f.yaml:1: workers is missing; write for example workers: 4",
+        "regions: [{name: eu, load: 1}]|f.yaml:2: regions[0]: servers is missing; write",
+        "servers: 3; load: 1; workers: 2; service: 0s|f.yaml:5: service must be above 0 and at most",
         "workers: 2; servers: 6000; load: 1; service: 1s; requests: 1|f.yaml:3: servers must be 1",
-        "servers: 3; load: 90%; workers: 2; requests: 1|f.yaml:1: service must be above 0 and at most"
-            + " 10 m; write for example service: 100ms",
+        "servers: 3; load: 90%; workers: 2; requests: 1|f.yaml:1: service is missing; write",
         "servers: 3; workers: 2; service: 1s; requests: 1|f.yaml:1: load is missing; write for"
             + " example load: 90%",
         "servers: 3; load: -1%; workers: 2|f.yaml:3: load: expected more than 0%",
         "servers: 3; load: much; workers: 2|f.yaml:3: load: 'much' is not a number or percentage; write",
         "servers: 3; load: 1; workers: 0; service: 1s; requests: 1|f.yaml:4: workers must be 1 to"
             + " 1000, not 0",
-        "servers: 3; load: 1; workers: 1; service: 1s|f.yaml:1: requests must be 1 to 10000000, not",
+        "servers: 3; load: 1; workers: 1; service: 1s|f.yaml:1: requests is missing; write",
         "servers: 3; load: 1; workers: 1; service: 1s; requests: 1; apart: 1s|f.yaml:7: apart is for"
             + " regions",
         "servers: 3; slow: {share: 50%, speed: 0}|f.yaml:3: slow: speed must be above 0; write",
         "servers: 3; antagonists: {most: 100%, lasts: 1s}|f.yaml:3: antagonists: most must be from",
-        "servers: 3; antagonists: {most: 10%}|f.yaml:3: antagonists: lasts must be above 0; write",
+        "servers: 3; antagonists: {most: 10%}|f.yaml:3: antagonists: lasts is missing; write",
         "servers: 3; cold: {loading: 1s}|f.yaml:3: cold: share is missing; write for example share",
-        "servers: 3; cold: {share: 50%}|f.yaml:3: cold: loading must be above 0 and at most 60 m;",
+        "servers: 3; cold: {share: 50%}|f.yaml:3: cold: loading is missing;",
         "servers: 3; clients: -1|f.yaml:3: clients must be from 0 to 5000, not -1",
-        "servers: 3; replicas: {copied: 1%}|f.yaml:3: replicas: count must be 1 to 5000, not 0;",
+        "servers: 3; replicas: {copied: 1%}|f.yaml:3: replicas: count is missing;",
         "servers: 3; load: 1; replicas: {count: 4}|f.yaml:4: replicas has groups of 4, but there are 3",
         "servers: 3; load: 1; replicas: {count: 2}; cold: {share: 1, loading: 1s}|f.yaml:4: replicas needs",
         "servers: 3; fluctuation: {every: 1s}|f.yaml:3: fluctuation: speed is missing; write",

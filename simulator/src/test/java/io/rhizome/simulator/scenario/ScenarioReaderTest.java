@@ -77,6 +77,8 @@ class ScenarioReaderTest {
       delimiter = '|',
       value = {
         "name: x; nodes: 1; duration: 1m|f.yaml:2: nodes must be 2 to 5000, not 1",
+        "duration: 1m|f.yaml:1: nodes is missing; write for example nodes: 20",
+        "nodes: 5; duration: 1m; network: {slowLinks: {hosts: n01}}|kilobits is missing; write",
         "name: x; nodes: 5; sealed: true|f.yaml:1: duration is missing; write for example",
         "duration: 1m; nodes: five|f.yaml:2: nodes: ",
         "just words|f.yaml:1: ",
