@@ -31,7 +31,7 @@ public final class NodeProcess {
   private static final String JAVA_OPTS = "RHIZOME_JAVA_OPTS";
 
   /** The environment for {@link LocalMesh#useQuickJit}. */
-  static final Map<String, String> QUICK_JIT =
+  public static final Map<String, String> QUICK_JIT =
       Map.of(JAVA_OPTS, "-XX:TieredStopAtLevel=1 " + NO_WARM_UP);
 
   private static final Duration SIGNAL_LIMIT = Duration.ofSeconds(5);

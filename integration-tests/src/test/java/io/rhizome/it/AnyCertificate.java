@@ -8,10 +8,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /** A TLS context that accepts any certificate, for tests of the protocol above TLS. */
-final class AnyCertificate {
+public final class AnyCertificate {
   private AnyCertificate() {}
 
-  static SSLContext context() {
+  public static SSLContext context() {
     try {
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       context.init(null, new TrustManager[] {PinnedKeys.ANY}, new SecureRandom());

@@ -8,11 +8,11 @@ import io.grpc.StatusRuntimeException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Helpers for calls that are expected to fail. */
-final class Failures {
+public final class Failures {
   private Failures() {}
 
   /** The status of a call that must not succeed. */
-  static Status statusOf(ThrowingCallable call) {
+  public static Status statusOf(ThrowingCallable call) {
     StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, call);
     if (failure == null) {
       throw new AssertionError("the call succeeded");

@@ -15,6 +15,8 @@ import com.google.protobuf.TextFormat;
 import io.rhizome.it.GuardedNode.Answer;
 import io.rhizome.it.GuardedSources.Pipeline;
 import io.rhizome.it.engine.MockEngine;
+import io.rhizome.it.monitoring.Scrape;
+import io.rhizome.it.monitoring.SpanCollector;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListRolloutsRequest;

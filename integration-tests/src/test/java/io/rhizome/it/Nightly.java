@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /** Support for the {@code nightly} profile, which runs endurance tests at full length. */
-final class Nightly {
+public final class Nightly {
   private static final boolean ON = Boolean.getBoolean("rhizome.nightly");
 
   /** Chooses the sample of cases that other builds run. {@code -Dseed=N} chooses another. */
@@ -18,12 +18,12 @@ final class Nightly {
   /**
    * Returns true for each case in nightly builds, and for a fixed eighth of the names in others.
    */
-  static boolean orSampled(String caseName) {
+  public static boolean orSampled(String caseName) {
     return ON || new SplittableRandom(SEED + caseName.hashCode()).nextInt(SAMPLE_ONE_IN) == 0;
   }
 
   /** A duration in nightly builds; zero in others, which test until the event was seen once. */
-  static Duration only(Duration atNight) {
+  public static Duration only(Duration atNight) {
     return ON ? atNight : Duration.ZERO;
   }
 }

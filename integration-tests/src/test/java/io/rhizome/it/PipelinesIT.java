@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.it.monitoring.Scrape;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.sources.RtspCamera;
