@@ -219,6 +219,49 @@ final class SelfUpgradeIT {
     await(() -> operate(office, "upgrade", "status").contains("4 of 4 nodes run it"));
   }
 
+  @Test
+  void aReleasePassesAlongALine() throws Exception {
+    WanBed.missing().ifPresent(Assumptions::abort);
+    Checkout checkout = Checkout.find();
+    try (LaterReleases releases = LaterReleases.install(checkout);
+        WanMesh mesh =
+            WanMesh.create(
+                checkout, bed -> List.of(bed.addSite("a", WanLink.UNSHAPED).addHost()))) {
+      try {
+        upgradeLine(releases, mesh);
+      } catch (Exception | AssertionError e) {
+        System.out.println(mesh.logTails());
+        throw e;
+      }
+    }
+  }
+
+  /** The far end switches first, so the release must pass two relays. */
+  private static void upgradeLine(LaterReleases releases, WanMesh mesh) throws Exception {
+    WanNode office = mesh.node(1);
+    install(releases, office.process());
+    office.process().start();
+    LaterReleases.Tree release = releases.next();
+    String archive = releases.pack(release, ".tar").toString();
+    office.awaitReady();
+    WanNode last = office;
+    for (String name : List.of("b", "c", "d")) {
+      WanSite site = mesh.bed().addSite(name, WanLink.UNSHAPED);
+      site.cut();
+      site.connectTo(last.host().site(), WanLink.ofMillis(5));
+      last = join(releases, mesh, last, site);
+      last.awaitReady();
+    }
+    mesh.awaitMembers();
+
+    operate(office, "upgrade", archive, "--wave", "d", "--trial", "1m", "--no-wait");
+
+    for (int i = 4; i >= 1; i--) {
+      awaitConfirmed(mesh.node(i), release);
+    }
+    await(() -> operate(office, "upgrade", "status").contains("4 of 4 nodes run it"));
+  }
+
   private static void install(LaterReleases releases, NodeProcess node) {
     node.useLauncher(releases.launcher());
     node.useShippedJit();
@@ -227,8 +270,17 @@ final class SelfUpgradeIT {
   }
 
   private static WanNode join(LaterReleases releases, WanMesh mesh, WanSite site) throws Exception {
+    return join(releases, mesh, mesh.node(1), site);
+  }
+
+  private static WanNode join(LaterReleases releases, WanMesh mesh, WanNode seed, WanSite site)
+      throws Exception {
     String token =
-        operate(mesh.node(1), "token", "create", "--label", "site=" + site.name(), "--no-vote");
+        RealMesh.repeatUntilDone(
+                () ->
+                    seed.tryToOperateInProcess(
+                        "token", "create", "--label", "site=" + site.name(), "--no-vote"))
+            .out();
     WanNode node = mesh.add(site.addHost());
     install(releases, node.process());
     node.process().join(token.strip());
