@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of the mock engine. */
+/** Tests of nodes with real and mock engines, and of the mock engine itself. */
 @NullMarked
 package io.rhizome.it.engine;
 

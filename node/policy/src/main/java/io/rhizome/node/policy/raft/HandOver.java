@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *   <li>It waits for the new leader, who may need its vote.
  * </ol>
  *
- * <p>A voter that is stopping never stands for one.
+ * <p>A voter that is stopping never stands for election.
  */
 final class HandOver implements RaftInterceptor {
   private static final Logger log = LoggerFactory.getLogger(HandOver.class);
