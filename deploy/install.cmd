@@ -33,5 +33,5 @@ if errorlevel 1 exit /b 1
 call %tree%\setup.cmd
 if errorlevel 1 exit /b 1
 rmdir /s /q %tree%
-echo for other Windows PCs, copy this archive, unpack it, and run its setup.cmd:
+echo for other Windows PCs, copy this archive, unpack it, and run its setup.cmd in a terminal:
 echo   "%CD%\%tree%-windows-x86_64.zip"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.lang.module.ModuleFinder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -127,7 +128,7 @@ final class ProgramTree {
 
   /** jlink needs the JDK's jmods, or a JDK 24 or newer that was built to link without them. */
   private void addOwnRuntime() throws IOException, InterruptedException {
-    if (linkRuntime()) {
+    if (ModuleFinder.ofSystem().find("jdk.jlink").isPresent() && linkRuntime()) {
       String vendor = System.getProperty("java.vendor");
       String row = "java:%s\t%s\tsee runtime/legal\n".formatted(vendor, Runtime.version());
       Files.writeString(components, row, StandardOpenOption.APPEND);
