@@ -60,9 +60,9 @@ final class OnnxRewrite {
 
   /** Writes the copy to an empty file. Blocks. */
   static void copy(Path model, Path target, List<String> optionalInputs) throws IOException {
-    try (FileChannel in = FileChannel.open(model);
+    try (MappedFile in = MappedFile.open(model);
         FileChannel out = FileChannel.open(target, StandardOpenOption.WRITE)) {
-      for (Field field : fields(in.map(FileChannel.MapMode.READ_ONLY, 0, in.size()))) {
+      for (Field field : fields(in.bytes())) {
         List<ByteBuffer> pieces =
             field.number() == MODEL_GRAPH ? graph(field, optionalInputs) : List.of(field.whole());
         for (ByteBuffer piece : pieces) {

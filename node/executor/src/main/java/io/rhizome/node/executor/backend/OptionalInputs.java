@@ -11,7 +11,6 @@ import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -130,10 +129,12 @@ public final class OptionalInputs {
   }
 
   private static List<Tensor> readDefaults(Path file) throws IOException {
-    ByteBuffer model;
-    try (FileChannel in = FileChannel.open(file)) {
-      model = in.map(FileChannel.MapMode.READ_ONLY, 0, in.size());
+    try (MappedFile model = MappedFile.open(file)) {
+      return copyDefaults(model.bytes());
     }
+  }
+
+  private static List<Tensor> copyDefaults(ByteBuffer model) {
     if (varints(OnnxRewrite.fields(model), Set.of(IR_VERSION)).stream()
         .noneMatch(version -> version >= FIRST_IR_VERSION)) {
       return List.of();
