@@ -79,6 +79,7 @@ public final class Checkup {
     FirewallAdvice.ofThisMachine(config).check(ProgramAnswer::of).ifPresent(results::add);
     results.add(machine.clock(Instant.now().truncatedTo(ChronoUnit.SECONDS)));
     results.add(machine.glibc(System.getProperty("os.name")));
+    MachineChecks.visualCpp(Path.of(System.getProperty("java.home"))).ifPresent(results::add);
     results.add(
         MachineChecks.memory(
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()));

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.checks;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +27,12 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
 
   private static final Pattern GLIBC = Pattern.compile("glibc (\\d{1,3})\\.(\\d{1,3})");
   private static final int LEAST_GLIBC_MINOR = 34;
+
+  /** The start of a {@code VS_FIXEDFILEINFO} with the major version 14. The group is the minor. */
+  private static final Pattern DLL_VERSION =
+      Pattern.compile("(?s)\\xBD\\x04\\xEF\\xFE.{4}(.)\\x00\\x0E\\x00");
+
+  private static final int LEAST_VISUAL_CPP_MINOR = 40;
 
   /** The releases that lack the option {@code -fps_mode}. A build from Git names no release. */
   private static final Pattern OLD_FFMPEG =
@@ -70,6 +79,32 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
             || Integer.parseInt(version.group(2)) >= LEAST_GLIBC_MINOR
         ? CheckResult.ok("glibc", version.group())
         : CheckResult.failed("glibc", version.group() + " is too old", remedy);
+  }
+
+  /**
+   * Checks the C++ library that some JDKs for Windows bring. Windows prefers it to the system's,
+   * and ONNX Runtime crashes the process with an old one. Returns empty if the JDK has no old one.
+   */
+  static Optional<CheckResult> visualCpp(Path javaHome) {
+    Path library = javaHome.resolve("bin/msvcp140.dll");
+    Matcher version;
+    try {
+      version = DLL_VERSION.matcher(Files.readString(library, StandardCharsets.ISO_8859_1));
+    } catch (IOException absent) {
+      return Optional.empty();
+    }
+    return version
+        .results()
+        .findFirst()
+        .map(found -> (int) found.group(1).charAt(0))
+        .filter(minor -> minor < LEAST_VISUAL_CPP_MINOR)
+        .map(
+            minor ->
+                CheckResult.warning(
+                    "libraries",
+                    "%s has version 14.%d, with which an ONNX model crashes the node"
+                        .formatted(library, minor),
+                    "use a newer JDK, or delete that file and install the current Visual C++ Redistributable"));
   }
 
   static CheckResult memory(long totalBytes) {

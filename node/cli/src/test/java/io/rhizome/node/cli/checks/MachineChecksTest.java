@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,18 @@ class MachineChecksTest {
 
   private static MachineChecks answering(boolean succeeded, String output) {
     return new MachineChecks(command -> Optional.of(new ProgramAnswer(succeeded, output)));
+  }
+
+  @Test
+  void warnsOfAnOldVisualCppLibraryInTheJdk() throws IOException {
+    assertThat(MachineChecks.visualCpp(dir)).isEmpty();
+    Path library = Files.createDirectory(dir.resolve("bin")).resolve("msvcp140.dll");
+
+    Files.write(library, HexFormat.of().parseHex("4d5abd04effe000001001d000e00"));
+    assertThat(MachineChecks.visualCpp(dir).orElseThrow().summary()).contains("version 14.29");
+
+    Files.write(library, HexFormat.of().parseHex("4d5abd04effe0000010028000e00"));
+    assertThat(MachineChecks.visualCpp(dir)).isEmpty();
   }
 
   @Test
