@@ -25,7 +25,9 @@ class LaunchersTest {
   @Test
   void theWindowsLauncherOpensTheSamePackagesAndSetsTheSameProperties() throws IOException {
     assertThat(flags("rhizome.cmd"))
-        .contains("java.base/java.nio", "-Dai.djl.offline=")
+        .contains("java.base/java.nio", "-Dai.djl.offline=", "-Dfile.encoding=")
+        // On Unix, the locale sets the encoding.
+        .filteredOn(flag -> !flag.equals("-Dfile.encoding="))
         .hasSameElementsAs(flags("rhizome"));
   }
 

@@ -34,7 +34,7 @@ public final class StandardStreams {
   }
 
   private static PrintWriter open(PrintStream stream, int device) {
-    if (HostSystem.WINDOWS && Terminal.isAttached()) {
+    if (HostSystem.WINDOWS) {
       try {
         Pointer handle =
             Function.getFunction("kernel32", "GetStdHandle").invokePointer(new Object[] {device});
