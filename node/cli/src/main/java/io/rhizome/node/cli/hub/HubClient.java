@@ -9,6 +9,7 @@ import io.rhizome.node.base.outbound.IncomingResponse;
 import io.rhizome.node.base.outbound.OutboundException;
 import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.executor.devices.HostSystem;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -183,7 +184,11 @@ public final class HubClient {
   public Path fetch(URI address, Checksum checksum, Path folder, Progress progress)
       throws IOException {
     String path = address.getPath();
-    Path target = folder.resolve(path.substring(path.lastIndexOf('/') + 1));
+    String name = path.substring(path.lastIndexOf('/') + 1);
+    // Windows forbids these characters in a name, and a backslash or a colon could lead out of the
+    // folder.
+    Path target =
+        folder.resolve(HostSystem.WINDOWS ? name.replaceAll("[\\\\:*?\"<>|]", "_") : name);
     Files.createDirectories(folder);
     new FileDownload(web, progress).fetch(address, target, checksum);
     return target;

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -284,7 +285,7 @@ class HubClientTest {
     HubSnapshot snapshot = client.list(HubReference.parse("hf://old"));
 
     assertThat(client.fetch(snapshot, snapshot.model("a/b #?%+[1].onnx"), folder, SILENT))
-        .hasFileName("b #?%+[1].onnx")
+        .hasFileName(OS.WINDOWS.isCurrentOs() ? "b #_%+[1].onnx" : "b #?%+[1].onnx")
         .hasContent("hello");
     assertThatThrownBy(() -> snapshot.model("big.gguf"))
         .hasMessageContaining("has 18.6 GiB, and nodes store files of up to 16 GiB");
