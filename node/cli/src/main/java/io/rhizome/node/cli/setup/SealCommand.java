@@ -5,6 +5,7 @@ import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.base.storage.SealKeyChange;
+import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -45,7 +46,9 @@ public final class SealCommand implements Callable<Integer> {
               + DiskSeal.CREDENTIAL);
     }
     if (Files.exists(config.data())) {
-      refuseRoot(System.getProperty("user.name"), Files.getOwner(config.data()).getName());
+      if (!HostSystem.WINDOWS) {
+        refuseRoot(System.getProperty("user.name"), Files.getOwner(config.data()).getName());
+      }
     }
     DirectoryLock lock = DirectoryLock.acquire(config.data());
     try {
