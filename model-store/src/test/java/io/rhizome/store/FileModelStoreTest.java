@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileModelStoreTest {
@@ -107,6 +109,7 @@ class FileModelStoreTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "deletes a file that is still open")
   void aKillAtAnyStepLeavesNothingHalfVisible() throws IOException {
     store.begin(model).write(ByteBuffer.wrap(CONTENT, 0, 3));
     store = open();

@@ -11,10 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileModesTest {
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aFileIsSharedIfItsGroupOrOthersHaveAnyRight(@TempDir Path dir) throws IOException {
     Path key = dir.resolve("key");
     DurableFiles.replacePrivate(key, "secret");

@@ -5,6 +5,7 @@ import static io.rhizome.node.cli.ReferencePage.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.config.ConfigReport;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -231,7 +232,9 @@ final class SettingsPage {
     // Labels have no fixed keys, so one entry stands for them all.
     Map<String, String> defaults = new TreeMap<>(Map.of("labels.NAME", ""));
     for (ConfigReport.Value value : ConfigReport.withoutFile(directory, Map.of()).values()) {
-      defaults.put(value.key(), value.text().replace(directory.toString(), "."));
+      defaults.put(
+          value.key(),
+          value.text().replace(directory.toString(), ".").replace(File.separatorChar, '/'));
     }
     return defaults;
   }

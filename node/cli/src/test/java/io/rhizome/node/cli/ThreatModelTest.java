@@ -3,6 +3,7 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,9 @@ final class ThreatModelTest {
       for (Path entry : entries.toList()) {
         if (Files.isDirectory(entry) && !NOT_SOURCES.contains(entry.getFileName().toString())) {
           addQuotes(entry, quoted);
-        } else if (TEST_SOURCE.matcher(ROOT.relativize(entry).toString()).matches()) {
+        } else if (TEST_SOURCE
+            .matcher(ROOT.relativize(entry).toString().replace(File.separatorChar, '/'))
+            .matches()) {
           PARAGRAPH
               .matcher(Files.readString(entry))
               .results()

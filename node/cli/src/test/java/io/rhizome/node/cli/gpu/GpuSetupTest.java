@@ -19,6 +19,8 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -124,6 +126,7 @@ class GpuSetupTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "expects Linux's libraries and package managers")
   void takesAVendorsWheelOnlyOfTheBundledVersion() throws Exception {
     LibraryStore store = new LibraryStore(directory.resolve("gpu"));
     String provider = "capi/libonnxruntime_providers_cuda.so";
@@ -167,6 +170,7 @@ class GpuSetupTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "expects Linux's libraries and package managers")
   void givesTheCommandThatInstallsAMissingPython() {
     PythonFetcher fetcher = new PythonFetcher(List.of(directory.resolve("python3").toString()));
 

@@ -15,15 +15,15 @@ class UserMeshTest {
   @Test
   void followsTheConventionOfEachSystem() {
     assertThat(UserMesh.of("Linux", Map.of(), "/u").directory())
-        .hasToString("/u/.local/share/rhizome/mesh");
+        .isEqualTo(Path.of("/u/.local/share/rhizome/mesh"));
     assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "/x"), "/u").directory())
-        .hasToString("/x/rhizome/mesh");
+        .isEqualTo(Path.of("/x/rhizome/mesh"));
     assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "", "HOME", "/h"), "?").directory())
-        .hasToString("/h/.local/share/rhizome/mesh");
+        .isEqualTo(Path.of("/h/.local/share/rhizome/mesh"));
     assertThat(UserMesh.of("Mac OS X", Map.of(), "/u").directory())
-        .hasToString("/u/Library/Application Support/rhizome/mesh");
+        .isEqualTo(Path.of("/u/Library/Application Support/rhizome/mesh"));
     assertThat(UserMesh.of("Windows 11", Map.of("LOCALAPPDATA", "/l"), "/u").directory())
-        .hasToString("/l/rhizome/mesh");
+        .isEqualTo(Path.of("/l/rhizome/mesh"));
   }
 
   @Test

@@ -54,7 +54,8 @@ class MeshComparisonTest {
         .isGreaterThan(100);
     assertThat(run(options + " --threads 1").out()).isEqualTo(output.out());
     String replay = lines.get(7).get("replay").asText().substring("rhizome sim run ".length());
-    assertThat(SimOutput.of(replay.split(" ", -1)).out())
+    // A path of Windows is quoted.
+    assertThat(SimOutput.of(replay.replace("'", "").split(" ", -1)).out())
         .startsWith("hash " + lines.get(7).get("hash").asText());
   }
 

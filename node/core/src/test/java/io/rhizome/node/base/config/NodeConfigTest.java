@@ -146,20 +146,21 @@ class NodeConfigTest {
                 "a1",
                 dir.resolve("data"),
                 new NodeConfig.IdentityFiles(
-                    dir.resolveSibling("roster.yaml"), Path.of("/etc/mesh.key"), null),
+                    dir.resolveSibling("roster.yaml"), dir.resolve("/etc/mesh.key"), null),
                 new NodeConfig.Listen("10.0.0.1", 7710, "one.example"),
                 new NodeConfig.Listen("0.0.0.0", 8011, "api.example"),
                 true,
                 false,
                 8012,
-                new NodeConfig.PemFiles(dir.resolve("api.pem"), Path.of("/etc/api.key")),
+                new NodeConfig.PemFiles(dir.resolve("api.pem"), dir.resolve("/etc/api.key")),
                 true,
                 new NodeConfig.Http(
                     "10.0.0.2",
                     8010,
                     false,
                     false,
-                    new NodeConfig.PemFiles(Path.of("/etc/both.pem"), Path.of("/etc/both.pem")),
+                    new NodeConfig.PemFiles(
+                        dir.resolve("/etc/both.pem"), dir.resolve("/etc/both.pem")),
                     List.of("https://app.example", "http://localhost:3000"),
                     false,
                     "warn"),
@@ -194,7 +195,7 @@ class NodeConfigTest {
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
                 List.of(),
                 new NodeConfig.Frigate("127.0.0.1", 0, "detection", null),
-                new NodeConfig.Storage(Path.of("/etc/seal.key"), true),
+                new NodeConfig.Storage(dir.resolve("/etc/seal.key"), true),
                 false));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
   }

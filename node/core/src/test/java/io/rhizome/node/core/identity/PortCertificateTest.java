@@ -28,6 +28,8 @@ import java.util.Date;
 import java.util.List;
 import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class PortCertificateTest {
@@ -115,6 +117,7 @@ final class PortCertificateTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs inode numbers")
   void seesAFileReplacedByOneOfTheSameAgeAndSize() throws Exception {
     Identity second = node("second.key");
     PortCertificate shown = openWithoutTheNewKey(second);

@@ -18,6 +18,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class OllamaFilesTest {
@@ -109,6 +111,7 @@ class OllamaFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "expects Unix's paths")
   void grantsOnlyTheWayToTheModels() {
     OllamaDirectory directory = new OllamaDirectory(Path.of("/usr/share/ollama/.ollama/models"));
     assertThat(directory.grantCommand("ann", path -> !path.startsWith("/usr/share/ollama")))

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class StoreFilesTest {
@@ -52,6 +53,7 @@ final class StoreFilesTest {
   @Test
   void aFailedProbeReportsNoPath() throws IOException {
     Path file = Files.createFile(directory.resolve("file"));
-    assertThat(new StoreFiles(file).probe()).contains("Not a directory");
+    assertThat(new StoreFiles(file).probe())
+        .contains(OS.WINDOWS.isCurrentOs() ? "NoSuchFileException" : "Not a directory");
   }
 }
