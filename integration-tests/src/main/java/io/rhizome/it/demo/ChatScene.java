@@ -17,9 +17,17 @@ final class ChatScene {
   private static final int ENTRY = 2;
   private static final String MODEL = "counter";
   private static final int TOKENS = 20;
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final Duration LIMIT = Duration.ofMinutes(3);
 
   private ChatScene() {}
+
+  /** Tries twice: on a busy machine, the mock loads its classes for longer than the node waits. */
+  private static void attach(LocalMesh mesh, int node, MockEngine engine)
+      throws IOException, InterruptedException {
+    if (mesh.tryToOperate(node, "engine", "add", engine.url()).exit() != 0) {
+      mesh.operate(node, "engine", "add", engine.url());
+    }
+  }
 
   /** Returns whether the client got one whole answer. */
   static boolean run(LocalMesh mesh, Narrator narrator) throws IOException, InterruptedException {
@@ -28,7 +36,7 @@ final class ChatScene {
         MockEngine second = MockEngine.start("models=" + MODEL, "stepMillis=150")) {
       List<MockEngine> engines = List.of(first, second);
       for (int i = 0; i < engines.size(); i++) {
-        mesh.operate(HOLDERS.get(i), "engine", "add", engines.get(i).url());
+        attach(mesh, HOLDERS.get(i), engines.get(i));
       }
       mesh.awaitHolders(MODEL, HOLDERS.size());
       CountingChat chat =
