@@ -16,14 +16,16 @@ class UserMeshTest {
   void followsTheConventionOfEachSystem() {
     assertThat(UserMesh.of("Linux", Map.of(), "/u").directory())
         .isEqualTo(Path.of("/u/.local/share/rhizome/mesh"));
-    assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "/x"), "/u").directory())
-        .isEqualTo(Path.of("/x/rhizome/mesh"));
-    assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "", "HOME", "/h"), "?").directory())
-        .isEqualTo(Path.of("/h/.local/share/rhizome/mesh"));
+    assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", dir.toString()), "/u").directory())
+        .isEqualTo(dir.resolve("rhizome/mesh"));
+    assertThat(
+            UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "", "HOME", dir.toString()), "?")
+                .directory())
+        .isEqualTo(dir.resolve(".local/share/rhizome/mesh"));
     assertThat(UserMesh.of("Mac OS X", Map.of(), "/u").directory())
         .isEqualTo(Path.of("/u/Library/Application Support/rhizome/mesh"));
-    assertThat(UserMesh.of("Windows 11", Map.of("LOCALAPPDATA", "/l"), "/u").directory())
-        .isEqualTo(Path.of("/l/rhizome/mesh"));
+    assertThat(UserMesh.of("Windows 11", Map.of("LOCALAPPDATA", dir.toString()), "/u").directory())
+        .isEqualTo(dir.resolve("rhizome/mesh"));
   }
 
   @Test

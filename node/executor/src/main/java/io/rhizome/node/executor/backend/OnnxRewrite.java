@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import io.rhizome.node.executor.devices.HostSystem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +18,7 @@ import java.util.List;
  * <ul>
  *   <li>ZipMap, which turns each row of probabilities into a map. The copy returns the rows.
  *   <li>A StringNormalizer without a locale, for which the runtime needs {@code en_US.UTF-8}. The
- *       copy names {@code C.UTF-8}, which comes with the C library and changes case alike.
+ *       copy names {@link #LOCALE}, which comes with the system and changes case alike.
  * </ul>
  *
  * <p>The copy also lacks the defaults of {@link OptionalInputs}, so that a call can set those
@@ -52,6 +53,10 @@ final class OnnxRewrite {
   private static final int FIXED64 = 1;
   private static final int DELIMITED = 2;
   private static final int FIXED32 = 5;
+
+  /** A locale that each installation of this system has. */
+  private static final String LOCALE =
+      HostSystem.WINDOWS ? "en-US" : HostSystem.MAC ? "en_US.UTF-8" : "C.UTF-8";
 
   /** A protobuf field: all its bytes, and those after its tag and length. */
   record Field(int number, ByteBuffer whole, ByteBuffer content) {}
@@ -104,16 +109,22 @@ final class OnnxRewrite {
           .forEach(field -> pieces.add(field.whole()));
       pieces.addAll(text(NODE_OPERATOR, "Identity"));
     } else if (operator.equals(utf8("StringNormalizer"))
-        && fields.stream().noneMatch(OnnxRewrite::isLocale)) {
+        && fields.stream().filter(OnnxRewrite::isLocale).allMatch(OnnxRewrite::needsLinux)) {
       List<ByteBuffer> locale = new ArrayList<>(text(NAME, "locale"));
-      locale.addAll(text(ATTRIBUTE_TEXT, "C.UTF-8"));
+      locale.addAll(text(ATTRIBUTE_TEXT, LOCALE));
       locale.add(header(ATTRIBUTE_TYPE, VARINT, STRING_ATTRIBUTE));
-      pieces.add(node.content());
+      fields.stream().filter(field -> !isLocale(field)).forEach(field -> pieces.add(field.whole()));
       pieces.addAll(message(NODE_ATTRIBUTE, locale));
     } else {
       return List.of(node.whole());
     }
     return message(GRAPH_NODE, pieces);
+  }
+
+  /** Conversions name Linux's locale, which a node on another system replaces with its own. */
+  private static boolean needsLinux(Field locale) {
+    return (HostSystem.WINDOWS || HostSystem.MAC)
+        && child(locale.content(), ATTRIBUTE_TEXT).equals(utf8("C.UTF-8"));
   }
 
   private static boolean isLocale(Field field) {
