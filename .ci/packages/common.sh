@@ -95,7 +95,7 @@ push_torchscript() {
 # expect PATTERN COMMAND...: prints the command's output, and fails unless a line of it matches.
 expect() {
   local output
-  output=$("${@:2}") || fail "${*:2}"
+  output=$("${@:2}") || fail "${*:2}: $output"
   echo "$output"
   grep -Eq -- "$1" <<<"$output" || fail "no line matches '$1': ${*:2}"
 }
