@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.demo;
 
+import io.rhizome.it.Command;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.engine.CountingChat;
@@ -24,8 +25,11 @@ final class ChatScene {
   /** Tries twice: on a busy machine, the mock loads its classes for longer than the node waits. */
   private static void attach(LocalMesh mesh, int node, MockEngine engine)
       throws IOException, InterruptedException {
-    if (mesh.tryToOperate(node, "engine", "add", engine.url()).exit() != 0) {
+    Command first = mesh.tryToOperate(node, "engine", "add", engine.url());
+    if (first.err().contains("does not answer within")) {
       mesh.operate(node, "engine", "add", engine.url());
+    } else {
+      first.orThrow();
     }
   }
 
