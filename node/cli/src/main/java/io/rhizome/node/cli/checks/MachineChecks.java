@@ -104,7 +104,7 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
                     "libraries",
                     "%s has version 14.%d, with which an ONNX model crashes the node"
                         .formatted(library, minor),
-                    "use a newer JDK, or delete that file and install the current Visual C++ Redistributable"));
+                    "install Rhizome again with a newer JDK, or delete that file and install the current Visual C++ Redistributable"));
   }
 
   static CheckResult memory(long totalBytes) {
