@@ -19,7 +19,7 @@ class UserMeshTest {
     assertThat(UserMesh.of("Linux", Map.of("XDG_DATA_HOME", dir.toString()), "/u").directory())
         .isEqualTo(dir.resolve("rhizome/mesh"));
     assertThat(
-            UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "", "HOME", dir.toString()), "?")
+            UserMesh.of("Linux", Map.of("XDG_DATA_HOME", "", "HOME", dir.toString()), "unknown")
                 .directory())
         .isEqualTo(dir.resolve(".local/share/rhizome/mesh"));
     assertThat(UserMesh.of("Mac OS X", Map.of(), "/u").directory())
