@@ -19,6 +19,7 @@ call :find_command %*
 if "%command%"=="up" call :node_flags
 if "%command%"=="prepare" call :node_flags
 if "%command%"=="seal" call :node_flags
+if "%command%"=="leave" call :node_flags
 if "%command%"=="sim" call :simulator_flags
 set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled -Dbrotli4j.library.path=none"
 set "flags=%flags% -Dsun.misc.unsafe.memory.access=allow -Dfile.encoding=UTF-8"

@@ -33,14 +33,17 @@ class LaunchersTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
-  void sealMayUseTheReflectionThatAVotersLogNeeds(@TempDir Path javaHome) throws IOException {
-    assertThat(javaArguments(javaHome, "Linux", "seal"))
-        .contains(
-            "--add-opens=java.base/java.util=",
-            "--add-opens=java.base/java.util.concurrent.atomic=");
-    assertThat(Path.of("src/main/dist/bin/rhizome.cmd"))
-        .content()
-        .contains("\"seal\" call :node_flags");
+  void sealAndLeaveMayUseTheReflectionThatAVotersLogNeeds(@TempDir Path javaHome)
+      throws IOException {
+    for (String command : List.of("seal", "leave")) {
+      assertThat(javaArguments(javaHome, "Linux", command))
+          .contains(
+              "--add-opens=java.base/java.util=",
+              "--add-opens=java.base/java.util.concurrent.atomic=");
+      assertThat(Path.of("src/main/dist/bin/rhizome.cmd"))
+          .content()
+          .contains("\"" + command + "\" call :node_flags");
+    }
   }
 
   @Test
