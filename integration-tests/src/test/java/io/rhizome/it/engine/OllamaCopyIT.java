@@ -290,12 +290,12 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
     Files.delete(obstacle);
   }
 
-  /** Updates the second Ollama in place, to the server that {@code .ci/build-ollama} builds. */
+  /** Updates the second Ollama in place, to the program that RHIZOME_NEW_OLLAMA names. */
   @Test
   @Order(9)
   void modelsTravelToAndFromANewOllama() throws Exception {
     String newOllama = System.getenv().getOrDefault("RHIZOME_NEW_OLLAMA", "");
-    Assumptions.assumeFalse(newOllama.isEmpty(), "it needs RHIZOME_NEW_OLLAMA");
+    Assumptions.assumeFalse(newOllama.isEmpty(), "set RHIZOME_NEW_OLLAMA to the program of Ollama 0.40");
     String kept = create(2, "kept:1b");
     kill(ollamas.get(1));
     startOllama(2, newOllama);
