@@ -20,6 +20,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-model-store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
       <artifactId>rhizome-gossip</artifactId>
     </dependency>
     <dependency>

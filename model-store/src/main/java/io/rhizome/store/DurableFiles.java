@@ -79,7 +79,7 @@ public final class DurableFiles {
           fill(temporary, target, last.getValue(), FileModes.ownerOnly(target));
           writeAll(files.subList(0, files.size() - 1));
           try {
-            Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+            DirectoryEntries.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
           } catch (IOException e) {
             throw cannot("rename " + temporary + " to", target, e);
           }
@@ -173,7 +173,7 @@ public final class DurableFiles {
   /** Gives a complete, forced file its final name. */
   static void publish(Path forced, Path target) throws IOException {
     try {
-      Files.move(forced, target, StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(forced, target, StandardCopyOption.ATOMIC_MOVE);
       forceDirectory(target);
     } catch (IOException e) {
       throw cannot("rename " + forced + " to", target, e);

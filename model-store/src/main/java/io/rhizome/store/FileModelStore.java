@@ -376,7 +376,8 @@ public final class FileModelStore {
     Housekeeping.attempt(
         () -> {
           Files.createDirectories(damaged);
-          Files.move(blob, damaged.resolve(digest.toString()), StandardCopyOption.REPLACE_EXISTING);
+          DirectoryEntries.move(
+              blob, damaged.resolve(digest.toString()), StandardCopyOption.REPLACE_EXISTING);
         });
     warnings.accept(what);
     throw new DamagedFileException(what);

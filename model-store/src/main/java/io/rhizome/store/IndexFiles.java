@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ final class IndexFiles {
           path,
           temporary -> {
             Files.write(temporary, index.encode());
-            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+            DirectoryEntries.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
           });
     } catch (IOException e) {
       throw DurableFiles.cannot("write", path, e);

@@ -295,7 +295,8 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
   @Order(9)
   void modelsTravelToAndFromANewOllama() throws Exception {
     String newOllama = System.getenv().getOrDefault("RHIZOME_NEW_OLLAMA", "");
-    Assumptions.assumeFalse(newOllama.isEmpty(), "set RHIZOME_NEW_OLLAMA to the program of Ollama 0.40");
+    Assumptions.assumeFalse(
+        newOllama.isEmpty(), "set RHIZOME_NEW_OLLAMA to the program of Ollama 0.40");
     String kept = create(2, "kept:1b");
     kill(ollamas.get(1));
     startOllama(2, newOllama);

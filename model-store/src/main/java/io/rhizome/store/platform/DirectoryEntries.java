@@ -6,12 +6,52 @@ import static java.nio.file.StandardOpenOption.READ;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.CopyOption;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 
-/** Creates and persists the names in a directory. Methods block. */
+/** Creates, changes and persists the names in a directory. Methods block. */
 public final class DirectoryEntries {
+  private static final int MAX_PAUSES = 100;
+  private static final Duration PAUSE = Duration.ofMillis(20);
+
   private DirectoryEntries() {}
+
+  /**
+   * Does what {@link Files#move} does. Windows refuses a move while a reader or a virus scanner has
+   * either file open, so there it is tried for two seconds.
+   */
+  public static Path move(Path source, Path target, CopyOption... options) throws IOException {
+    return FileModes.isPosix(source)
+        ? Files.move(source, target, options)
+        : repeatWhileInUse(
+            () -> Files.move(source, target, options),
+            () -> LockSupport.parkNanos(PAUSE.toNanos()));
+  }
+
+  @FunctionalInterface
+  interface Move {
+    Path run() throws IOException;
+  }
+
+  static Path repeatWhileInUse(Move move, Runnable pause) throws IOException {
+    for (int i = 0; i < MAX_PAUSES; i++) {
+      try {
+        return move.run();
+      } catch (FileSystemException e) {
+        // Java has no subclass for a sharing violation.
+        if (!(e instanceof AccessDeniedException) && e.getClass() != FileSystemException.class) {
+          throw e;
+        }
+        pause.run();
+      }
+    }
+    return move.run();
+  }
 
   /**
    * Forces the names in a directory to disk. Does nothing on Windows, where Java cannot open a

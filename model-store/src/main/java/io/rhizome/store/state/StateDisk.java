@@ -2,6 +2,7 @@
 package io.rhizome.store.state;
 
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.platform.FileModes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -174,10 +175,10 @@ final class StateDisk {
     Path first = Files.exists(file) ? file : checked;
     try {
       if (owned) {
-        Files.move(first, asideOf(file), StandardCopyOption.REPLACE_EXISTING);
+        DirectoryEntries.move(first, asideOf(file), StandardCopyOption.REPLACE_EXISTING);
         first = asideOf(file);
         if (Files.exists(checked)) {
-          Files.move(checked, asideOf(checked), StandardCopyOption.REPLACE_EXISTING);
+          DirectoryEntries.move(checked, asideOf(checked), StandardCopyOption.REPLACE_EXISTING);
         }
       }
     } catch (IOException e) {

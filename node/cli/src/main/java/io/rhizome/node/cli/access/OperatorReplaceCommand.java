@@ -21,6 +21,7 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.Digest;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ModelSignature;
 import io.rhizome.v1.NodeInfo;
@@ -141,7 +142,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     }
     signAgain(found, oldId, next);
     long version = endOldKey(oldId);
-    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    DirectoryEntries.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
     return finish(
         next,
         "has replaced your key, in %s; renew your copies of that file, and your backups"

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.certificates;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -100,7 +101,7 @@ record AuthorityChange(Path directory) {
     MeshAuthority.writeCertificate(directory, next().certificate());
     Files.deleteIfExists(sitesFile());
     Files.deleteIfExists(nextDirectory().resolve(MeshAuthority.CERTIFICATE_FILE));
-    Files.move(
+    DirectoryEntries.move(
         nextKey(), directory.resolve(MeshAuthority.KEY_FILE), StandardCopyOption.ATOMIC_MOVE);
     try {
       Files.delete(nextDirectory());

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -140,7 +141,7 @@ public final class Converter {
   /** Implements {@link Quantization.Quantizer}. */
   public Path quantize(Path network, Path inputs, Path work)
       throws IOException, InterruptedException {
-    Files.move(inputs, networkSamples(work));
+    DirectoryEntries.move(inputs, networkSamples(work));
     report.accept("converting the network to 8 bits");
     return runScripts(new Original(network, Original.Kind.INT8, ""), work)
         .folder()

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.gpu;
 
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ interface ArchiveSource {
                   "the download of %s is not the expected file; check this machine's mirror of %s"
                       .formatted(download.fileName(), download.registry().title));
             }
-            Files.move(fetched, file, StandardCopyOption.REPLACE_EXISTING);
+            DirectoryEntries.move(fetched, file, StandardCopyOption.REPLACE_EXISTING);
           }
           files.add(file);
         }

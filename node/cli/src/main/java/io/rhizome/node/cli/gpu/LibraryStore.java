@@ -7,6 +7,7 @@ import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -88,7 +89,7 @@ record LibraryStore(Path directory) {
                 "%s lacks %s or its provider for CUDA; give a wheel of onnxruntime-gpu %s"
                     .formatted(wheel, runtime.getFileName(), GpuLibrary.ONNX_CUDA.version()));
           }
-          Files.move(
+          DirectoryEntries.move(
               runtime, draft.resolve("libonnxruntime.so"), StandardCopyOption.REPLACE_EXISTING);
           OnnxRuntime.copyBinding(draft);
         });
@@ -103,7 +104,7 @@ record LibraryStore(Path directory) {
       filling.fill(draft);
       publish(draft);
       FileTrees.delete(target);
-      Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceDirectory(target);
     } finally {
       FileTrees.delete(draft);

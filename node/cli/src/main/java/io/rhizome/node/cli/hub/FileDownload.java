@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.hub;
 
 import io.rhizome.node.base.outbound.IncomingResponse;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
@@ -55,7 +56,7 @@ final class FileDownload {
       throw new HubException(
           "%s is not the expected file: its checksum is not %s".formatted(address, checksum.hex()));
     }
-    Files.move(part, target, StandardCopyOption.REPLACE_EXISTING);
+    DirectoryEntries.move(part, target, StandardCopyOption.REPLACE_EXISTING);
   }
 
   private void store(IncomingResponse response, long offset, URI address, Path part)

@@ -80,9 +80,9 @@ record CodeMaker(NodeClient node, Identity operator) {
         "to add a machine, run one of these there within %d minutes:"
             .formatted(Math.round(code.getSecondsLeft() / 60.0)),
         // No comment follows a command, because zsh and cmd.exe would take it for arguments.
-"  rhizome join " + words,
-"  rhizome connect " + words,
-"with join, it shares its models and uses the others; with connect, it only uses them",
+        "  rhizome join " + words,
+        "  rhizome connect " + words,
+        "with join, it shares its models and uses the others; with connect, it only uses them",
         local
             ? "this node listens on loopback; for other machines, it needs a network address and mesh.bind set to 0.0.0.0"
             : "from another network, add this machine's address after the code: "

@@ -15,13 +15,13 @@ import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -146,7 +146,7 @@ public final class OperatorRestore {
         view.propose(List.of(Change.put(entry, body, Change.ABSENT)));
       }
     }
-    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    DirectoryEntries.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
     return new Restored(name, file);
   }
 

@@ -19,6 +19,7 @@ import io.rhizome.node.keys.Roster;
 import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -104,7 +105,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   true,
                   true)
               .text());
-      Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {
       FileTrees.delete(draft.directory());
     }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.cli.options.OtherNodes;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,7 +31,8 @@ record NodeRemains(Path directory) {
           directory.resolveSibling(directory.getFileName() + OtherNodes.LEFT_SUFFIX + "-" + number);
     }
     try {
-      return new NodeRemains(Files.move(directory, aside, StandardCopyOption.ATOMIC_MOVE));
+      return new NodeRemains(
+          DirectoryEntries.move(directory, aside, StandardCopyOption.ATOMIC_MOVE));
     } catch (IOException e) {
       // The directory is a mount point, or on a read-only disk. The description says so.
       return new NodeRemains(directory);

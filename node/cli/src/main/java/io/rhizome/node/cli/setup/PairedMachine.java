@@ -6,6 +6,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -98,7 +99,7 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               admitted.proxiedNeedKeys(),
               admitted.allowsUpgrades());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
-      Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
       out.println("joined as " + tried + "; after a restart of this machine, run: rhizome up");
       return;
     }

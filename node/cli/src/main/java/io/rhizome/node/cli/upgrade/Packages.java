@@ -5,6 +5,7 @@ import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.release.Release;
 import io.rhizome.text.ConfigException;
 import java.io.BufferedInputStream;
@@ -257,7 +258,7 @@ final class Packages implements AutoCloseable {
     Path draft = directory.resolve("draft");
     long size = Files.copy(new DigestInputStream(content, sha256), draft);
     Digest digest = Digest.of(sha256.digest());
-    Files.move(draft, fileOf(digest), StandardCopyOption.REPLACE_EXISTING);
+    DirectoryEntries.move(draft, fileOf(digest), StandardCopyOption.REPLACE_EXISTING);
     return new Release.Entry(size, digest, executable);
   }
 

@@ -188,6 +188,14 @@ class HubClientTest {
   }
 
   @Test
+  void aBackslashInANameDoesNotLeadOutOfTheFolder() throws IOException {
+    Checksum checksum = snapshot().model("").checksum();
+    Path file =
+        client.fetch(URI.create(address(storage) + "/..%5Cm.onnx"), checksum, folder, SILENT);
+    assertThat(file).hasParent(folder).hasBinaryContent(CONTENT);
+  }
+
+  @Test
   void refusesAFileWithAnotherContent() {
     Checksum other = Checksum.sha256("0".repeat(64));
     assertThatThrownBy(

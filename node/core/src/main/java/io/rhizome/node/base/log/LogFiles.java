@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -101,7 +102,7 @@ public final class LogFiles {
     if (size(newer) == 0) {
       PrivateDirectory.create(data.resolve(DIRECTORY));
     } else if (size(newer) + bytes.length > MAX_FILE_BYTES) {
-      Files.move(newer, older, StandardCopyOption.REPLACE_EXISTING);
+      DirectoryEntries.move(newer, older, StandardCopyOption.REPLACE_EXISTING);
     }
     Files.write(newer, bytes, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     atLineStart = true;

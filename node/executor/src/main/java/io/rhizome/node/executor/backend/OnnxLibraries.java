@@ -5,6 +5,7 @@ import ai.djl.util.Utils;
 import ai.onnxruntime.OrtEnvironment;
 import com.sun.jna.NativeLibrary;
 import io.rhizome.node.executor.devices.HostSystem;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -129,7 +130,7 @@ final class OnnxLibraries {
     Path part = Files.createTempFile(target.getParent(), "unpacking", ".part");
     try (InputStream in = resource.openStream()) {
       Files.copy(in, part, StandardCopyOption.REPLACE_EXISTING);
-      Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(part, target, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(part);
     }

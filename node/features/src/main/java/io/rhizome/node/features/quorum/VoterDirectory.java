@@ -3,6 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
@@ -73,7 +74,7 @@ public record VoterDirectory(Path path, StateFile<String> labelFile, Path aside)
       return;
     }
     FileTrees.delete(aside);
-    Files.move(path, aside, StandardCopyOption.ATOMIC_MOVE);
+    DirectoryEntries.move(path, aside, StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** True if the log was begun with an image that it may lack. */
@@ -96,7 +97,7 @@ public record VoterDirectory(Path path, StateFile<String> labelFile, Path aside)
     Path deleted = path.resolveSibling(path.getFileName() + ".deleted");
     FileTrees.delete(deleted);
     if (exists()) {
-      Files.move(path, deleted, StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(path, deleted, StandardCopyOption.ATOMIC_MOVE);
       FileTrees.delete(deleted);
     }
   }

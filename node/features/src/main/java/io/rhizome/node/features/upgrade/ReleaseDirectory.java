@@ -455,7 +455,7 @@ public final class ReleaseDirectory {
   }
 
   static void rename(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    DirectoryEntries.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.forceDirectory(to);
   }
 }

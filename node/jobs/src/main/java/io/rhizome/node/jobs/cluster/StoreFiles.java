@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -157,7 +158,7 @@ final class StoreFiles {
    */
   Path setAside(long nowMillis, boolean exported) throws IOException {
     Path aside = newest(exported ? ASIDE : DAMAGED, nowMillis);
-    Files.move(ignite(), aside);
+    DirectoryEntries.move(ignite(), aside);
     revision = 0;
     List<Path> all = startingWith(ASIDE);
     for (Path old : all.subList(0, Math.max(0, all.size() - MAX_ASIDE))) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.journal;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.state.Seal;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
@@ -50,7 +51,7 @@ public final class JobsDirectory {
     Files.createDirectory(aside);
     for (Path file : Journal.children(directory)) {
       if (!file.getFileName().toString().startsWith("newer")) {
-        Files.move(file, aside.resolve(file.getFileName()));
+        DirectoryEntries.move(file, aside.resolve(file.getFileName()));
       }
     }
     return aside;

@@ -180,7 +180,7 @@ public final class Journal {
           kept = aside.resolve(job.getFileName() + "." + i);
         }
         Files.createDirectories(aside);
-        Files.move(job, kept);
+        DirectoryEntries.move(job, kept);
       }
     } catch (IOException e) {
       kept = job;
@@ -308,7 +308,7 @@ public final class Journal {
       }
       long since = stamp(source);
       Files.createDirectories(jobs);
-      Files.move(source, file(id), StandardCopyOption.ATOMIC_MOVE);
+      DirectoryEntries.move(source, file(id), StandardCopyOption.ATOMIC_MOVE);
       adopt(entry, since);
       damaged.remove(id);
     }

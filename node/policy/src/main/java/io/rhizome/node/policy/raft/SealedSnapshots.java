@@ -10,6 +10,7 @@ import io.atomix.protocols.raft.storage.snapshot.SnapshotWriter;
 import io.atomix.storage.StorageLevel;
 import io.atomix.utils.time.WallClockTimestamp;
 import io.rhizome.node.policy.raft.disk.ForcedFile;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -114,7 +115,7 @@ final class SealedSnapshots extends SnapshotStore {
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.filter(each -> SnapshotFile.isSnapshotFile(each.toFile())).toList()) {
         Files.delete(file);
-        ForcedFile.forceDirectory(directory);
+        DirectoryEntries.force(directory);
       }
     }
   }

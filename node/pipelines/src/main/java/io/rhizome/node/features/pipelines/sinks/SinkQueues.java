@@ -5,6 +5,7 @@ import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -52,7 +53,7 @@ public final class SinkQueues implements AutoCloseable {
           && hasDestination(other, sink)
           && SinkQueue.countStored(own) == 0) {
         FileTrees.delete(own);
-        Files.move(other, own, StandardCopyOption.ATOMIC_MOVE);
+        DirectoryEntries.move(other, own, StandardCopyOption.ATOMIC_MOVE);
         log.info(
             "pipeline {}: sink {} takes the queue of {}",
             spec.name(),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft.disk;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -29,17 +29,7 @@ public final class ForcedFile {
       }
       channel.force(true);
     }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
-  }
-
-  /** Forces a directory's entries to disk, except on Windows, where Java cannot open it. */
-  public static void forceDirectory(Path directory) throws IOException {
-    if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      return;
-    }
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
-    }
+    DirectoryEntries.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    DirectoryEntries.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft.disk;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -77,7 +78,7 @@ public class LogForce {
     Files.createDirectories(directory);
     Path around = directory.toAbsolutePath().getParent();
     for (int i = 0; i < 2 && around != null; i++) {
-      ForcedFile.forceDirectory(around);
+      DirectoryEntries.force(around);
       around = around.getParent();
     }
   }
@@ -132,7 +133,7 @@ public class LogForce {
       channel.force(true);
     }
     if (!newest.equals(known)) {
-      ForcedFile.forceDirectory(directory);
+      DirectoryEntries.force(directory);
       known = newest;
     }
   }
