@@ -52,7 +52,7 @@ class ExamplesTest {
   void theDocumentationShowsOneExampleVerbatimAndLinksToTheOther() throws IOException {
     assertThat(Files.readString(PLUGINS_PAGE))
         .contains("```java\n" + code("LocalFirst") + "```\n")
-        .contains(SOURCES + "/QRouting.java)");
+        .contains(SOURCES.toString().replace('\\', '/') + "/QRouting.java)");
   }
 
   @Test
