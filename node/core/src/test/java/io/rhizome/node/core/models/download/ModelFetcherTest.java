@@ -33,11 +33,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,6 +57,7 @@ class ModelFetcherTest {
   private final Fakes.Source source = new Fakes.Source();
   private final Fakes.Engine engine = new Fakes.Engine();
   private final List<LoadProgress> progress = Collections.synchronizedList(new ArrayList<>());
+  private NodeRuntime runtime = NodeRuntime.system();
   private Models models;
 
   @BeforeEach
@@ -68,6 +72,13 @@ class ModelFetcherTest {
 
   @Test
   void getsAFileFromAllHoldersAtOnce() throws Exception {
+    // On the system's clock, a pause of the machine would make chunks overdue, and repeat them.
+    AtomicLong nanos = new AtomicLong();
+    runtime =
+        new NodeRuntime(
+            () -> nanos.addAndGet(100_000), InstantSource.system(), ThreadLocalRandom::current);
+    models.close();
+    openModels();
     String weights = "weights ".repeat(200);
     SignedManifest large = signed("large", 1, weights);
     for (int i = 1; i <= 3; i++) {
@@ -333,12 +344,6 @@ class ModelFetcherTest {
         StateDirectory.open(directory),
         config,
         new ModelPorts(
-            engine,
-            from,
-            Fakes::trusted,
-            membership::view,
-            held -> {},
-            () -> false,
-            NodeRuntime.system()));
+            engine, from, Fakes::trusted, membership::view, held -> {}, () -> false, runtime));
   }
 }
