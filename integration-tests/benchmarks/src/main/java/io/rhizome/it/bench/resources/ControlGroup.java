@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A control group that limits memory or processor time (cgroup v1 or v2). */
 public final class ControlGroup implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final String PROCESSES = "cgroup.procs";
+  private static final AtomicInteger CREATED = new AtomicInteger();
 
   private final Path group;
 
@@ -43,7 +45,8 @@ public final class ControlGroup implements AutoCloseable {
       throws IOException {
     Path first = ROOT.resolve(controller);
     boolean isFirst = Files.isDirectory(first);
-    String name = "rhizome-bench-" + ProcessHandle.current().pid() + "-" + value;
+    String name =
+        "rhizome-bench-" + ProcessHandle.current().pid() + "-" + CREATED.incrementAndGet();
     Path group = Files.createDirectory((isFirst ? first : ROOT).resolve(name));
     ControlGroup limit = new ControlGroup(group);
     try {

@@ -9,12 +9,14 @@ import io.rhizome.it.bench.Scale;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Measures what further machines do for one large request. */
+/** Measures what further machines do for one large request, and while one of them restarts. */
 public final class PoolBench extends MeshBenchmark<MeshRow.Mesh> {
   /** Creates the benchmark for a full or quick run. */
   public PoolBench(Scale scale) {
     super(
-        scale, Stream.<MeshRow<?>>concat(PoolRow.ALL.stream(), Stream.of(new WideRow())).toList());
+        scale,
+        Stream.<MeshRow<?>>concat(PoolRow.ALL.stream(), Stream.of(new RestartRow(), new WideRow()))
+            .toList());
   }
 
   @Override
@@ -51,6 +53,8 @@ public final class PoolBench extends MeshBenchmark<MeshRow.Mesh> {
   @Override
   public List<Figure> furtherFigures(Findings found) {
     return List.of(
+        found.none("restart_failed", "restart.failed", "restart.wrong"),
+        found.atLeast("restart_requests", 100, "restart.requests").counted(),
         found.reported("document_ms", "spread.shared_ms"),
         found.reported("query_ms", "mixed.alone_ms"),
         found.reported("query_p99_ms", "mixed.p99_ms"));

@@ -5,9 +5,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.NodeProcess;
 import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.resources.ControlGroup;
 import io.rhizome.it.household.Household;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,13 +17,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
-/** Nodes that are each confined to one core, with MiniLM. */
+/** Nodes that are each confined to one core or a part of one, with MiniLM. */
 final class PoolMesh implements MeshRow.Workload {
   static final String MODEL = RaceModel.MINILM.modelName();
   private static final double TOLERANCE = 1e-5;
@@ -30,24 +32,44 @@ final class PoolMesh implements MeshRow.Workload {
   private final LocalMesh mesh;
 
   /** The vectors of the first answer to each input, which ran whole. */
-  private final Map<RaceInput, JsonNode> expected = new HashMap<>();
+  private final Map<RaceInput, JsonNode> expected = new ConcurrentHashMap<>();
 
   private final AtomicInteger wrong = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
   private double earlierEjections;
+  private int entryPort;
 
   private PoolMesh(LocalMesh mesh) throws IOException, InterruptedException {
     this.mesh = mesh;
-    for (int i = 1; i <= mesh.nodes().size(); i++) {
-      mesh.node(i).runWithin(List.of("taskset", "-c", i == 1 ? "0" : "1"));
-    }
+    entryPort = mesh.node(1).httpPort();
     mesh.startAll();
     pull();
   }
 
   static PoolMesh start(Checkout checkout, int nodes) throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, nodes, "a");
+    for (int i = 1; i <= nodes; i++) {
+      mesh.node(i).runWithin(List.of("taskset", "-c", i == 1 ? "0" : "1"));
+    }
     return mesh.setUp(() -> new PoolMesh(mesh));
+  }
+
+  /** Starts nodes that each get this share of a core, also after a restart. */
+  static PoolMesh startWithQuotas(Checkout checkout, int nodes, double cores)
+      throws IOException, InterruptedException {
+    LocalMesh mesh = LocalMesh.create(checkout, nodes, "a");
+    return mesh.setUp(
+        () -> {
+          for (NodeProcess node : mesh.nodes()) {
+            node.runWithin(mesh.own(ControlGroup.ofCores(cores)).command());
+          }
+          return new PoolMesh(mesh);
+        });
+  }
+
+  /** Sends later requests to this port instead of the first node's. */
+  void enterAt(int port) {
+    entryPort = port;
   }
 
   @Override
@@ -99,13 +121,10 @@ final class PoolMesh implements MeshRow.Workload {
   }
 
   RaceRequest request(RaceInput input) throws IOException {
-    return input.toNode(mesh.node(1).httpPort(), RaceModel.MINILM, mesh.directory(), 1);
+    return input.toNode(entryPort, RaceModel.MINILM, mesh.directory(), 1);
   }
 
-  /**
-   * Sends an input to the first node, checks the answer, and returns the milliseconds until it
-   * came.
-   */
+  /** Sends an input, checks the answer, and returns the milliseconds until it came. */
   double send(RaceInput input) throws IOException {
     RaceRequest request = request(input);
     long began = System.nanoTime();

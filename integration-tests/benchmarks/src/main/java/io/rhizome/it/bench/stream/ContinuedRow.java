@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
-import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.PortPlan;
+import io.rhizome.it.bench.ConnectProcess;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.engine.CountingChat;
 import java.io.IOException;
 import java.net.http.HttpClient;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -169,29 +166,11 @@ final class ContinuedRow implements StreamRow {
     LocalMesh nodes = mesh.mesh();
     nodes.awaitMembers();
     nodes.awaitHolders(BrokenStreams.MODEL, 2);
-    int port = PortPlan.freeTcpPort();
-    Path log = nodes.directory().resolve("connect.log");
-    Process connect =
-        new ProcessBuilder(
-                Checkout.find().launcher().toString(),
-                "connect",
-                "plain://" + nodes.node(EngineMesh.ENTRY).address(),
-                "--listen=127.0.0.1:" + port,
-                "--state=" + nodes.directory().resolve("connect.state"))
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      Awaitility.await("`connect` to be ready")
-          .atMost(BrokenStreams.LIMIT)
-          .until(() -> !connect.isAlive() || Files.readString(log).contains("ready:"));
-      if (!connect.isAlive()) {
-        throw new IllegalStateException("`connect` has ended: " + Files.readString(log));
-      }
+    try (ConnectProcess connect = ConnectProcess.start(nodes, EngineMesh.ENTRY)) {
       return BrokenStreams.run(
           "entry",
           http,
-          () -> CountingChat.at(port),
+          () -> CountingChat.at(connect.port()),
           readings,
           streams -> {
             String entry = streams.get(streams.size() - 1).header("rhizome-entry");
@@ -206,8 +185,6 @@ final class ContinuedRow implements StreamRow {
                 .kill();
             return hit;
           });
-    } finally {
-      connect.destroyForcibly().onExit().join();
     }
   }
 }
