@@ -21,7 +21,7 @@ enum Footprint {
   THREADS,
   /** Open files and sockets. */
   FILES,
-  /** The blocks of the node's directory, in MB. */
+  /** The blocks of the node's directory outside each {@link FillingStore}, in MB. */
   DISK;
 
   private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
@@ -37,7 +37,7 @@ enum Footprint {
       case RESIDENT -> ProcessCounters.residentMb(node.pid());
       case THREADS -> (double) ProcessCounters.threads(node.pid());
       case FILES -> (double) ProcessCounters.openFiles(node.pid());
-      case DISK -> diskMb(node);
+      case DISK -> FillingStore.measureRestMb(node.directory());
     };
   }
 
@@ -49,12 +49,6 @@ enum Footprint {
       throw new IOException("jcmd printed no total for " + node.name() + ": " + histogram);
     }
     return Long.parseLong(total.group(1)) / (double) (1 << 20);
-  }
-
-  /** Ignores the status of {@code du}, which is 1 if the node deleted a file meanwhile. */
-  private static double diskMb(NodeProcess node) throws IOException, InterruptedException {
-    String line = run("du", "-sk", node.directory().toString()).out();
-    return Long.parseLong(line.split("\\s", -1)[0]) / 1024.0;
   }
 
   private static Command run(String... words) throws IOException, InterruptedException {

@@ -24,8 +24,8 @@ final class Soak {
   private Soak() {}
 
   /**
-   * Returns the worst node's {@link #growth} of each footprint, and the violations of a storm's
-   * invariants.
+   * Returns the worst node's {@link #growth} of each footprint, the peak of each {@link
+   * FillingStore}, and the violations of a storm's invariants.
    *
    * @param samples a multiple of four
    */
@@ -40,14 +40,14 @@ final class Soak {
         jobRetention,
         (mesh, workload, history) -> {
           workload.startRolloutAfter(Duration.ZERO);
-          return summarize(sample(mesh, history, length.dividedBy(samples), samples));
+          return sample(mesh, history, length.dividedBy(samples), samples);
         });
   }
 
   /** The samples of one footprint at one node. */
   private record Series(Footprint footprint, String host, List<Double> values) {}
 
-  private static List<Series> sample(StormMesh mesh, History history, Duration interval, int count)
+  private static Readings sample(StormMesh mesh, History history, Duration interval, int count)
       throws IOException, InterruptedException {
     List<Series> all = new ArrayList<>();
     for (String host : Layout.HOSTS) {
@@ -55,6 +55,7 @@ final class Soak {
         all.add(new Series(footprint, host, new ArrayList<>()));
       }
     }
+    Map<String, Double> peaksMb = new TreeMap<>();
     long beginMillis = history.nowMillis();
     for (int i = 1; i <= count; i++) {
       Thread.sleep(Math.max(0, beginMillis + i * interval.toMillis() - history.nowMillis()));
@@ -65,9 +66,23 @@ final class Soak {
         history.note("%s of %s: %.2f".formatted(series.footprint().label(), series.host(), value));
         sums.merge(series.footprint().label(), Math.round(value), Long::sum);
       }
+      sampleStores(mesh, history, peaksMb);
       history.announce("all nodes together: " + sums);
     }
-    return all;
+    Readings readings = summarize(all);
+    peaksMb.forEach(readings::with);
+    return readings;
+  }
+
+  private static void sampleStores(StormMesh mesh, History history, Map<String, Double> peaksMb)
+      throws IOException, InterruptedException {
+    for (String host : Layout.HOSTS) {
+      for (FillingStore store : FillingStore.values()) {
+        double mb = store.measureMb(mesh.node(host).process().directory());
+        history.note("%s of %s: %.2f".formatted(store.label(), host, mb));
+        peaksMb.merge(store.label(), mb, Math::max);
+      }
+    }
   }
 
   private static Readings summarize(List<Series> all) {

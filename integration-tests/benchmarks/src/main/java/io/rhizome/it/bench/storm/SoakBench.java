@@ -17,7 +17,7 @@ import java.util.Optional;
 public final class SoakBench extends RowBenchmark {
   private static final String ROW = "steady";
 
-  /** Leaves room for pools that grow with a burst, and for a history that is kept for a week. */
+  /** Leaves room for pools that grow with a burst. */
   private static final double MAX_GROWTH = 1.2;
 
   /** Creates the benchmark for a full or quick run. */
@@ -45,7 +45,9 @@ public final class SoakBench extends RowBenchmark {
           and all with this build. Each node is sampled %d times: its live heap after a full
           collection, resident memory with the whole heap touched, threads, open files, and the
           blocks of its directory. A ratio is the median of the last quarter over that of the second,
-          at the node where it is highest. violations: as in a storm. A quick run ends while the
+          at the node where it is highest. Five stores fill too slowly for that: the disk's ratio
+          leaves them out, and each has a budget for its highest sample at any node.
+          violations: as in a storm. A quick run ends while the
           nodes still warm up, so it gives no verdict.
         """
         .formatted(length().toMinutes(), samples())
@@ -78,6 +80,9 @@ public final class SoakBench extends RowBenchmark {
     for (Footprint footprint : Footprint.values()) {
       String ratio = footprint.label() + "_ratio";
       figures.add(findings.atMost(ratio, MAX_GROWTH, ROW + "." + ratio));
+    }
+    for (FillingStore store : FillingStore.values()) {
+      figures.add(findings.atMost(store.label(), store.budgetMb, ROW + "." + store.label()));
     }
     figures.add(findings.none("violations", ROW + ".violations"));
     return figures;
