@@ -36,6 +36,9 @@ public final class Campaign implements Callable<Integer> {
   /** The journals of later failures of one build are not kept. Their seeds can be replayed. */
   private static final int MAX_JOURNALS = 20;
 
+  /** One seed in so many is played twice. With 20, all of them would have the same mesh. */
+  private static final int REPLAY_PERIOD = 19;
+
   /**
    * A shell's exit statuses for SIGHUP, SIGINT, SIGKILL and SIGTERM, which say nothing about a
    * seed.
@@ -161,24 +164,37 @@ public final class Campaign implements Callable<Integer> {
             + before.size()
             + " have failed");
     WorldJvm.Result result = play(seed, List.of("minutes=" + minutes));
-    Outcome outcome = new Outcome(seed, build, minutes, result.brokenPromise(), "");
+    boolean replayDue = !before.isEmpty() && (seed - before.get(0).seed()) % REPLAY_PERIOD == 0;
+    boolean differs = replayDue && result.passed() && !repeats(seed, result);
+    String promise = differs ? "a seed repeats its history" : result.brokenPromise();
+    Outcome outcome = new Outcome(seed, build, minutes, promise, "");
     List<Outcome> ofBuild =
         records.read().stream().filter(one -> one.build().equals(build)).toList();
     records.save(outcome);
     if (outcome.failed()) {
-      out.println("seed " + seed + " FAILED\n" + result.failures());
+      out.println("seed " + seed + " FAILED: " + promise + "\n" + result.failures());
       if (CampaignRecords.countFailed(ofBuild) < MAX_JOURNALS) {
         keepJournal(result, seed);
       }
     }
     result.delete();
-    if (outcome.failed()
+    if (!result.passed()
         && !noShrink
         && ofBuild.stream()
             .noneMatch(
                 one -> one.promise().equals(outcome.promise()) && !one.strikes().isEmpty())) {
       Shrinking.shrink(result.strikes(), strikes -> failsAgain(outcome, Shrinking.option(strikes)));
     }
+  }
+
+  private boolean repeats(long seed, WorldJvm.Result first)
+      throws IOException, InterruptedException {
+    WorldJvm.Result again = play(seed, List.of("minutes=" + minutes));
+    again.delete();
+    out.println(
+        "seed %s had the history hash %s, and %s in its replay"
+            .formatted(seed, first.history(), again.history()));
+    return again.passed() && again.history().equals(first.history());
   }
 
   private boolean failsAgain(Outcome first, String strikes)

@@ -56,6 +56,31 @@ final class CampaignTest {
   }
 
   @Test
+  void replaysEveryNineteenthSeedAndFailsItIfItsHistoryDiffers() throws IOException {
+    new CampaignRecords(directory.resolve("seeds"))
+        .save(new CampaignRecords.Outcome(0, "abc", 10, "", ""));
+
+    String out =
+        run(
+            (seed, options) -> result(seed, 0, "end history=" + (seed < 30 ? 1 : played.size())),
+            "--seeds=40");
+
+    assertThat(played).hasSize(42).containsSequence(19L, 19L).containsSequence(38L, 38L);
+    assertThat(out).contains("a seed repeats its history: 1\n  deploy/storm --seed 38 ");
+  }
+
+  @Test
+  void countsTheFailuresAmongTheLastFiftySeedsOfAllBuilds() throws IOException {
+    CampaignRecords records = new CampaignRecords(directory.resolve("seeds"));
+    for (int seed = 1; seed <= 52; seed++) {
+      records.save(
+          new CampaignRecords.Outcome(seed, "build-" + seed, 10, seed <= 3 ? "x" : "", ""));
+    }
+
+    assertThat(records.summary()).endsWith("seeds=52 failed=3 first_failed=3/50 last_failed=1/50");
+  }
+
+  @Test
   void takesOnlyTheCoresThatItMayUse() {
     assertThat(Cores.allowedBy(List.of("Cpus_allowed:\t4e", "Cpus_allowed_list:\t1-3,6")))
         .containsExactly(1, 2, 3, 6);
