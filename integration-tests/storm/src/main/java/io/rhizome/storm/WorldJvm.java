@@ -59,6 +59,8 @@ public final class WorldJvm {
           "-Xmn256m",
           "-Xshare:off",
           "-XX:+UseSerialGC",
+          // Each node collects its garbage after its start, which here is that of all nodes.
+          "-XX:+DisableExplicitGC",
           "-XX:TieredStopAtLevel=1",
           "-XX:ReservedCodeCacheSize=200m",
           // The next four flags save about a twelfth of the CPU time, and keep the history.
@@ -71,7 +73,12 @@ public final class WorldJvm {
           "-XX:-UsePerfData",
           "-XX:+UnlockExperimentalVMOptions",
           "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:hashCode=3",
+          // All identity hashes are 1. Counted ones would shift with each jar that the JVM opens,
+          // and after each collection, and with them the order of hash tables.
+          "-XX:hashCode=2",
+          // Soft references, such as those to TLS sessions, would expire in real time.
+          "-XX:SoftRefLRUPolicyMSPerMB=1000000",
+          "-XX:SymbolTableSize=524288",
           "-XX:-BytecodeVerificationRemote",
           "--add-opens=java.base/java.lang=ALL-UNNAMED",
           "--add-opens=java.base/java.util=ALL-UNNAMED",

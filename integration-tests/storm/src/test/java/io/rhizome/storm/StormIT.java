@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,19 +40,18 @@ final class StormIT {
   }
 
   @Test
-  void theWorldBehavesLikeRealHostsAndRepeatsASeed() throws Exception {
-    List<String> histories = new ArrayList<>();
-    for (long seed : List.of(1, 1, 2)) {
-      WorldJvm.Result result = WorldJvm.play(WorldChecks.class, seed, null, List.of());
-      assertThat(result.passed()).as(result.failures()).isTrue();
-      histories.add(result.history());
-      result.delete();
-    }
+  void theWorldBehavesLikeRealHostsAndRepeatsASeedOnAnotherClassPath() throws Exception {
+    assertThat(checkWorld(1))
+        .isEqualTo(checkWorld(1, Test.class, Assertions.class))
+        .isNotEqualTo(checkWorld(2));
+  }
 
-    assertThat(histories.get(0))
-        .isNotEmpty()
-        .isEqualTo(histories.get(1))
-        .isNotEqualTo(histories.get(2));
+  /** Returns the hash of the history. */
+  private static String checkWorld(long seed, Class<?>... libraries) throws Exception {
+    WorldJvm.Result result = WorldJvm.play(WorldChecks.class, seed, null, List.of(), libraries);
+    assertThat(result.passed()).as(result.failures()).isTrue();
+    result.delete();
+    return result.history();
   }
 
   @Test

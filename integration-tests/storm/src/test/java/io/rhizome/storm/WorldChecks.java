@@ -22,6 +22,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -51,6 +52,15 @@ public final class WorldChecks implements Scenario {
     checkDisk(world);
     checkNetwork(world);
     checkCipher(world);
+    noteWhatTheMachineCouldChange(world);
+  }
+
+  /** Adds values to the history that would differ between two runs of a plain JVM. */
+  private static void noteWhatTheMachineCouldChange(World world) {
+    Scheduler.note(new Object().hashCode());
+    Scheduler.note(ProcessHandle.current().pid());
+    Scheduler.note(world.directory().toFile().lastModified());
+    Scheduler.note(Arrays.toString(Server.class.getDeclaredMethods()).hashCode());
   }
 
   /**

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** Turns a JVM into a virtual world before its main method runs. */
 public final class Agent implements ClassFileTransformer {
   /**
-   * The parts of the JDK that read clocks, wait, or touch files and sockets, and two that are slow.
+   * The parts of the JDK that read clocks, wait, order things by chance, or touch files and
+   * sockets, and two that are slow.
    */
   private static final List<String> JDK =
       List.of(
@@ -35,6 +36,7 @@ public final class Agent implements ClassFileTransformer {
           "java/lang/Enum",
           "java/lang/ProcessBuilder",
           "java/lang/Thread",
+          "java/lang/invoke/MethodType",
           "java/net/DatagramSocket",
           "java/time/Clock",
           "java/util/Date",
@@ -43,6 +45,7 @@ public final class Agent implements ClassFileTransformer {
           "java/util/Random",
           "java/util/concurrent/",
           "java/util/logging/",
+          "jdk/internal/reflect/Reflection",
           "sun/nio/ch/FileChannelImpl",
           "sun/nio/ch/Net",
           "sun/nio/fs/Unix",

@@ -11,8 +11,10 @@ import io.rhizome.storm.jvm.Hook;
 import io.rhizome.storm.jvm.Scheduler;
 import io.rhizome.storm.jvm.ThreadHooks;
 import io.rhizome.storm.jvm.VirtualProcess;
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -30,6 +32,7 @@ import org.bouncycastle.crypto.agreement.jpake.JPAKEPrimeOrderGroups;
 public final class LibraryHooks {
   private static final long MODEL_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
+  private static final String KRYO = "com/esotericsoftware/kryo/util/";
   private static final String BINDERS = "io/micrometer/core/instrument/binder/";
   private static final String BIND = ".bindTo(Lio/micrometer/core/instrument/MeterRegistry;)V";
 
@@ -84,6 +87,37 @@ public final class LibraryHooks {
     } catch (ReflectiveOperationException e) {
       throw Scheduler.broken(e);
     }
+  }
+
+  /**
+   * Makes room for one more key in the overflow area of a cuckoo table of Kryo. All identity hashes
+   * are equal, so the table would otherwise double without end to separate its keys.
+   */
+  @Hook(
+      kind = BEFORE,
+      of = {
+        KRYO + "ObjectMap.putStash(Ljava/lang/Object;Ljava/lang/Object;)V",
+        KRYO + "IdentityMap.putStash(Ljava/lang/Object;Ljava/lang/Object;)V",
+        KRYO + "IdentityObjectIntMap.putStash(Ljava/lang/Object;I)V"
+      })
+  public static void growStash(Object table) throws ReflectiveOperationException {
+    int size = field(table, "stashSize").getInt(table);
+    Field capacity = field(table, "stashCapacity");
+    if (size == capacity.getInt(table)) {
+      capacity.setInt(table, 2 * size);
+      for (Field slots : List.of(field(table, "keyTable"), field(table, "valueTable"))) {
+        int length = Array.getLength(slots.get(table));
+        Object longer = Array.newInstance(slots.getType().componentType(), length + size);
+        System.arraycopy(slots.get(table), 0, longer, 0, length);
+        slots.set(table, longer);
+      }
+    }
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
   }
 
   /** The real JVM's figures would make the length of a scrape differ between runs. */

@@ -47,6 +47,8 @@ public final class DiskHooks {
   private static final String FILE = "java/io/RandomAccessFile.";
   private static final String ATTRIBUTES = "[Ljava/nio/file/attribute/FileAttribute;";
   private static final String OPEN = "(Ljava/nio/file/Path;Ljava/util/Set;" + ATTRIBUTES + ")";
+  private static final String FROM_TO =
+      "(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)V";
   private static final String OPEN_CHANNEL =
       PROVIDER + "newFileChannel" + OPEN + "Ljava/nio/channels/FileChannel;";
   private static final String OPEN_BYTES =
@@ -108,6 +110,8 @@ public final class DiskHooks {
     } else if (path.endsWith(".lock")) {
       // A node on a read-only disk locks a file that it only reads.
       closeWithProcess((Closeable) channel, () -> {});
+    } else if (writes(options)) {
+      VirtualDisk.forget(path);
     }
     return channel;
   }
@@ -256,12 +260,14 @@ public final class DiskHooks {
     }
   }
 
+  @Hook(kind = AFTER, of = PROVIDER + "copy" + FROM_TO)
+  public static void afterCopy(Object provider, Path from, Path to) throws IOException {
+    VirtualDisk.forget(to);
+  }
+
   @Hook(
       kind = BEFORE,
-      of = {
-        PROVIDER + "move(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)V",
-        PROVIDER + "implDelete(Ljava/nio/file/Path;Z)Z"
-      })
+      of = {PROVIDER + "move" + FROM_TO, PROVIDER + "implDelete(Ljava/nio/file/Path;Z)Z"})
   public static void changeEntry(Object provider, Path path) throws IOException {
     VirtualDisk disk = VirtualDisk.of(path);
     if (disk != null && Files.exists(path)) {
@@ -305,8 +311,13 @@ public final class DiskHooks {
       kind = BODY,
       of = "sun/nio/fs/UnixFileAttributes.lastModifiedTime()Ljava/nio/file/attribute/FileTime;")
   public static FileTime modified(BasicFileAttributes attributes) {
-    DiskFile file = VirtualDisk.find(attributes.fileKey());
+    DiskFile file = attributes.isRegularFile() ? VirtualDisk.find(attributes.fileKey()) : null;
     return file == null ? FileTime.fromMillis(Host.START_MILLIS) : file.modified();
+  }
+
+  @Hook(kind = CALL, of = "java/io/File.lastModified()J")
+  public static long modifiedMillis(File file) throws IOException {
+    return file.exists() ? Files.getLastModifiedTime(file.toPath()).toMillis() : 0;
   }
 
   @Hook(kind = CALL, of = "java/io/File.getUsableSpace()J")

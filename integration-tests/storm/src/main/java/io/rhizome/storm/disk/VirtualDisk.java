@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
@@ -114,13 +115,23 @@ public final class VirtualDisk {
     }
   }
 
-  /** Returns the state of an existing file. An empty one may have the key of a deleted one. */
+  /** Returns the state of an existing file. */
   DiskFile file(Path path, boolean created) throws IOException {
-    Object key = key(path);
     if (created) {
+      forget(path);
+    }
+    return files.computeIfAbsent(key(path), any -> new DiskFile(this));
+  }
+
+  /**
+   * Keeps a new file from inheriting the state of a deleted one. Whether it gets that file's key
+   * depends on the other programs of the real machine.
+   */
+  static void forget(Path created) throws IOException {
+    if (Files.isRegularFile(created, LinkOption.NOFOLLOW_LINKS)) {
+      Object key = key(created);
       ALL.forEach(disk -> disk.files.remove(key));
     }
-    return files.computeIfAbsent(key, any -> new DiskFile(this));
   }
 
   static Object key(Path path) throws IOException {

@@ -24,6 +24,9 @@ public final class HostHooks {
   private static final long MEMORY_BYTES = 8L << 30;
   private static final double CPU_LOAD = 0.1;
 
+  /** No real process has this id, because Linux stays below it. */
+  private static final long PROCESS_ID = 1 << 22;
+
   private HostHooks() {}
 
   @Hook(kind = EVERY_CALL, of = "java/lang/System.nanoTime()J")
@@ -70,6 +73,17 @@ public final class HostHooks {
       })
   public static long noEffort(Object bean) {
     return 0;
+  }
+
+  @Hook(kind = CALL, of = "java/lang/management/ThreadMXBean.getThreadCount()I")
+  public static int threadCount(Object bean) {
+    return 1;
+  }
+
+  /** A node writes its process id to a file, whose length decides where a write tears. */
+  @Hook(kind = CALL, of = "java/lang/ProcessHandle.pid()J")
+  public static long processId(Object process) {
+    return PROCESS_ID;
   }
 
   @Hook(kind = BEFORE, of = "java/lang/ProcessBuilder.start()Ljava/lang/Process;")

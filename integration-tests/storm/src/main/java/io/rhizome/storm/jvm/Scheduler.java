@@ -158,7 +158,14 @@ public final class Scheduler {
     VirtualThread thread = nextThread();
     note(nowNanos() ^ thread.process.host().name().hashCode());
     if (turns != null) {
-      turns.println(nowNanos() + " " + thread.process.host() + " " + thread.thread.getName());
+      turns.println(
+          nowNanos()
+              + " "
+              + thread.process.host()
+              + " "
+              + thread.thread.getName()
+              + " "
+              + SeededRandom.describe(thread.thread));
     }
     if (thread.equals(self)) {
       return false;

@@ -1,46 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.jvm;
 
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.security.Provider;
 import java.security.SecureRandomSpi;
 import java.security.Security;
-import java.util.Objects;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /** Makes every source of randomness of the JDK follow from one seed, that of keys included. */
 public final class SeededRandom extends SecureRandomSpi {
   private static final long serialVersionUID = 1;
 
-  /** A number of identity hashes that the JVM's start stays below. */
-  private static final int FIRST_HASH = 1 << 16;
-
   private static final Random BYTES = new Random(0);
+  private static final Comparator<Method> BY_NAME =
+      Comparator.comparing(Method::getName)
+          .thenComparing(method -> Arrays.toString(method.getParameterTypes()));
 
-  /** Seeds the JDK. The JVM must count its identity hashes up, as with {@code -XX:hashCode=3}. */
+  /** Seeds the JDK. */
   public static void install(long seed) throws ReflectiveOperationException {
     BYTES.setSeed(new SplittableRandom(seed).nextLong());
     Security.insertProviderAt(new Seeded(), 1);
     counter("java.util.Random", "seedUniquifier").set(BYTES.nextLong());
     counter("java.util.SplittableRandom", "defaultGen").set(BYTES.nextLong());
     counter("java.util.concurrent.ThreadLocalRandom", "seeder").set(BYTES.nextLong());
-    while (System.identityHashCode(new Object()) < FIRST_HASH) {
-      // The JVM's start takes a varying number of them.
-    }
   }
 
   private static AtomicLong counter(String type, String name) throws ReflectiveOperationException {
-    Field field = Class.forName(type).getDeclaredField(name);
+    return (AtomicLong) field(Class.forName(type), name).get(null);
+  }
+
+  /** Returns the state of a thread's generator, which may differ long before an event does. */
+  static String describe(Thread thread) {
+    try {
+      return thread.getId() + " " + field(Thread.class, "threadLocalRandomSeed").getLong(thread);
+    } catch (ReflectiveOperationException e) {
+      throw Scheduler.broken(e);
+    }
+  }
+
+  private static Field field(Class<?> type, String name) throws NoSuchFieldException {
+    Field field = type.getDeclaredField(name);
     field.setAccessible(true);
-    return (AtomicLong) field.get(null);
+    return field;
   }
 
   /**
-   * Hashes the product's and the libraries' constants by name. Identity hashes repeat too, but they
-   * shift with the class path.
+   * Hashes the product's and the libraries' constants by name, because all identity hashes are
+   * equal and would collide. The JDK's own constants may be in tables already.
    */
   @Hook(kind = Hook.Kind.BODY, of = "java/lang/Enum.hashCode()I")
   public static int hashOf(Enum<?> constant) {
@@ -49,14 +61,29 @@ public final class SeededRandom extends SecureRandomSpi {
         : constant.name().hashCode();
   }
 
-  /** Atomix mixes a class into the hash of a member, and sends to members in the order of that. */
-  @Hook(kind = Hook.Kind.CALL, of = "java/util/Objects.hash([Ljava/lang/Object;)I")
-  public static int hashOfAll(@Nullable Object[] values) {
-    int hash = 1;
-    for (Object value : values) {
-      hash = 31 * hash + Objects.hashCode(value instanceof Class<?> type ? type.getName() : value);
+  /** Does the same for the JDK's table of method types, which each lambda adds to. */
+  @Hook(kind = Hook.Kind.BODY, of = "java/lang/invoke/MethodType.hashCode()I")
+  public static int hashOf(MethodType type) {
+    int hash = 31 + hashOf(type.returnType());
+    for (int i = 0; i < type.parameterCount(); i++) {
+      hash = 31 * hash + hashOf(type.parameterType(i));
     }
     return hash;
+  }
+
+  private static int hashOf(Class<?> type) {
+    return type.getClassLoader() == null ? type.hashCode() : type.getName().hashCode();
+  }
+
+  /** The JVM lists the methods of a class by the addresses of their names in its memory. */
+  @Hook(
+      kind = Hook.Kind.AFTER,
+      of =
+          "jdk/internal/reflect/Reflection.filterMethods(Ljava/lang/Class;"
+              + "[Ljava/lang/reflect/Method;)[Ljava/lang/reflect/Method;")
+  public static Method[] sortMethods(Method[] methods) {
+    Arrays.sort(methods, BY_NAME);
+    return methods;
   }
 
   /** The order of {@link Set#of} and {@link Map#of}, which the JDK varies from run to run. */
