@@ -68,7 +68,9 @@ final class VirtualLoader extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!name.startsWith("io.atomix.") && !name.startsWith("io.rhizome.node.policy.")) {
+    if (!name.startsWith("io.atomix.")
+        && !name.startsWith("io.rhizome.node.policy.")
+        && !name.startsWith("io.rhizome.store.platform.")) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {
