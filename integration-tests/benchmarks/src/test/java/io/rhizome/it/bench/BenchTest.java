@@ -11,8 +11,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "benchmarks run only on Linux")
 class BenchTest {
   private static final String EARLIER =
       "{\"lastRelease\": \"%s\", \"figures\": {\"lost\": 0, \"late\": 0}}"

@@ -16,7 +16,10 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "benchmarks run only on Linux")
 class ClosedLoopTest {
   private static final int CLIENTS = 3;
   private static final Duration LIMIT = Duration.ofMinutes(2);
