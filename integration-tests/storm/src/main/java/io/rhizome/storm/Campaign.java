@@ -190,10 +190,14 @@ public final class Campaign implements Callable<Integer> {
   private boolean repeats(long seed, WorldJvm.Result first)
       throws IOException, InterruptedException {
     WorldJvm.Result again = play(seed, List.of("minutes=" + minutes));
+    if (!again.passed()) {
+      out.println("the replay FAILED: " + again.brokenPromise() + "\n" + again.failures());
+    }
     again.delete();
     out.println(
         "seed %s had the history hash %s, and %s in its replay"
             .formatted(seed, first.history(), again.history()));
+
     return again.passed() && again.history().equals(first.history());
   }
 
