@@ -33,7 +33,8 @@ import org.awaitility.Awaitility;
  * }</pre>
  */
 public abstract class RealMesh implements AutoCloseable {
-  protected static final Duration READY_LIMIT = Duration.ofMinutes(3);
+  /** Under Wine and load, a node needs over three minutes. */
+  protected static final Duration READY_LIMIT = Duration.ofMinutes(10);
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
 
