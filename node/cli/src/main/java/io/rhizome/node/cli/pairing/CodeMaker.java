@@ -82,7 +82,7 @@ record CodeMaker(NodeClient node, Identity operator) {
         // No comment follows a command, because zsh and cmd.exe would take it for arguments.
         "  rhizome join " + words,
         "  rhizome connect " + words,
-        "with join, it shares its models and uses the others; with connect, it only uses them",
+        "with join, that machine shares its models and uses the others; with connect, it only uses them",
         local
             ? "this node listens on loopback; for other machines, it needs a network address and mesh.bind set to 0.0.0.0"
             : "from another network, add this machine's address after the code: "

@@ -28,7 +28,7 @@ final class PairingPromptTest {
   }
 
   private static long countCodes(List<String> lines) {
-    return lines.stream().filter(line -> line.contains("rhizome join CODE ")).count();
+    return lines.stream().filter(line -> line.endsWith("rhizome join CODE")).count();
   }
 
   @Test
