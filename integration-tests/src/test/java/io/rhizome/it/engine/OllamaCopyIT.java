@@ -290,9 +290,24 @@ spec: {model: "pirate:135m", replicas: {min: 2}}
     Files.delete(obstacle);
   }
 
-  /** Updates the second Ollama in place, to the program that RHIZOME_NEW_OLLAMA names. */
   @Test
   @Order(9)
+  void aLayoutThatTheNodeDoesNotKnowFetchesNothingAndNamesOllamasRelease() throws Exception {
+    ObjectNode manifest = manifestOfModel();
+    manifest.set("parts", manifest.remove("layers"));
+    install(1, "127.0.0.1:2/team/unknown", manifest);
+    String name = "127.0.0.1:2/team/unknown:latest";
+    await(() -> digest(node(2), name).isPresent());
+    long before = fetchedBytes();
+
+    assertThat(mesh.tryToOperate(2, "model", "load", name).err())
+        .contains("Ollama 0.24", "a layout that this node does not know", "update Rhizome");
+    assertThat(fetchedBytes()).isEqualTo(before);
+  }
+
+  /** Updates the second Ollama in place, to the program that RHIZOME_NEW_OLLAMA names. */
+  @Test
+  @Order(10)
   void modelsTravelToAndFromANewOllama() throws Exception {
     String newOllama = System.getenv().getOrDefault("RHIZOME_NEW_OLLAMA", "");
     Assumptions.assumeFalse(

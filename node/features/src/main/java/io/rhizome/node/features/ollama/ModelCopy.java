@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.ollama;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponseWriter;
@@ -13,6 +14,7 @@ import io.rhizome.node.features.engines.probe.ArrivingCopies;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -194,7 +196,10 @@ final class ModelCopy {
   /** Returns the room on Ollama's disk, or {@link Long#MAX_VALUE} if it is unknown. */
   private long spareBytes() throws InterruptedException {
     try {
-      return OllamaDirectory.ask(api, OllamaApi.await(api.tags()))
+      List<JsonNode> tags = OllamaApi.await(api.tags());
+      OllamaDirectory usual = OllamaDirectory.ofThisUser(System.getenv());
+      return OllamaDirectory.ask(api, tags)
+          .or(() -> usual.holdsOneOf(tags) ? Optional.of(usual) : Optional.empty())
           .map(directory -> directory.spareBytes().orElse(Long.MAX_VALUE))
           .orElse(Long.MAX_VALUE);
     } catch (ModelException e) {

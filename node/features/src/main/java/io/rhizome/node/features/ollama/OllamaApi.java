@@ -8,9 +8,11 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.engines.AttachedOllama;
+import io.rhizome.store.Digest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -61,6 +63,13 @@ record OllamaApi(AttachedOllama ollama, NodeRuntime runtime) {
   /** Returns the entries of {@code /api/tags}. */
   CompletableFuture<List<JsonNode>> tags() {
     return get("/api/tags").thenApply(json -> json.path("models").valueStream().toList());
+  }
+
+  /** Returns the digest of the manifest that an entry of {@code /api/tags} names. */
+  static Optional<Digest> idOf(JsonNode tag) {
+    return Optional.of(tag.path("digest").asText().replaceFirst("^sha256[:-]", ""))
+        .filter(hex -> hex.matches("[0-9a-f]{64}"))
+        .map(Digest::parse);
   }
 
   CompletableFuture<List<String>> names() {

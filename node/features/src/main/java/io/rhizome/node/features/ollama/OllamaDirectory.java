@@ -4,6 +4,7 @@ package io.rhizome.node.features.ollama;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.node.features.engines.probe.ModelOrigins;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
@@ -54,13 +56,35 @@ record OllamaDirectory(Path models) {
   }
 
   /** Returns the directory that an Ollama would use with the node's account and environment. */
-  static OllamaDirectory ofThisUser() {
-    String configured = System.getenv().getOrDefault("OLLAMA_MODELS", "").replace("\"", "").strip();
-    Path usual = Path.of(System.getProperty("user.home"), ".ollama", "models");
+  static OllamaDirectory ofThisUser(Map<String, String> environment) {
+    Path home =
+        pathIn(environment, HostSystem.WINDOWS ? "USERPROFILE" : "HOME")
+            .orElse(Path.of(System.getProperty("user.home")));
+    return new OllamaDirectory(
+        pathIn(environment, "OLLAMA_MODELS").orElse(home.resolve(".ollama/models")));
+  }
+
+  private static Optional<Path> pathIn(Map<String, String> environment, String variable) {
+    String text = environment.getOrDefault(variable, "").replace("\"", "").strip();
     try {
-      return new OllamaDirectory(configured.isEmpty() ? usual : Path.of(configured));
+      return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
     } catch (InvalidPathException e) {
-      return new OllamaDirectory(usual);
+      return Optional.empty();
+    }
+  }
+
+  /** Tests whether a listed model lies here, and so whether this is that Ollama's directory. */
+  boolean holdsOneOf(List<JsonNode> tags) {
+    return tags.stream().limit(MAX_SHOWN).anyMatch(this::holds);
+  }
+
+  private boolean holds(JsonNode tag) {
+    Optional<Digest> id = OllamaApi.idOf(tag);
+    try {
+      return id.isPresent()
+          && manifest(OllamaName.parse(tag.path("name").asText()), id.get()).isPresent();
+    } catch (IOException | ModelException e) {
+      return false;
     }
   }
 

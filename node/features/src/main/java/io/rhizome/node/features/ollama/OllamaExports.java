@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,7 +72,7 @@ final class OllamaExports {
         Comparator.comparing(tag -> !tag.path("name").asText().equals(held.model().ownName()));
     Optional<OllamaDirectory> named =
         OllamaDirectory.ask(held.api(), tags.stream().sorted(ownFirst).toList());
-    OllamaDirectory directory = named.orElseGet(OllamaDirectory::ofThisUser);
+    OllamaDirectory directory = named.orElseGet(() -> OllamaDirectory.ofThisUser(System.getenv()));
     String why = "its manifest is not found in " + directory.models();
     try {
       Optional<OllamaManifest> manifest = directory.manifest(name, id);
@@ -106,11 +105,8 @@ final class OllamaExports {
       throws ModelException {
     return tags.stream()
         .filter(tag -> OllamaName.isSame(tag.path("name").asText(), name.toString()))
-        .map(tag -> tag.path("digest").asText().replaceFirst("^sha256[:-]", ""))
-        .filter(
-            hex ->
-                weights != null && hex.startsWith(weights.digest()) && hex.matches("[0-9a-f]{64}"))
-        .map(hex -> Digest.of(HexFormat.of().parseHex(hex)))
+        .flatMap(tag -> OllamaApi.idOf(tag).stream())
+        .filter(id -> weights != null && id.toString().startsWith(weights.digest()))
         .findFirst()
         .orElseThrow(
             () ->

@@ -14,7 +14,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,8 @@ class OllamaFilesTest {
         .containsExactlyInAnyOrder("created:1b", "pulled:1b", "listed:1b", "mlx:1b");
     for (JsonNode tag : recorded.path("models")) {
       OllamaName name = OllamaName.parse(tag.path("name").asText());
-      Digest id = Digest.of(HexFormat.of().parseHex(tag.path("digest").asText()));
+      Digest id = OllamaApi.idOf(tag).orElseThrow();
+      assertThat(id).hasToString(tag.path("digest").asText());
       OllamaManifest manifest = directory.manifest(name, id).orElseThrow();
       assertThat(manifest.totalBytes()).isEqualTo(tag.path("size").asLong());
       assertThat(name.model().equals("mlx"))
@@ -70,6 +70,8 @@ class OllamaFilesTest {
               OllamaDirectory.of(recorded.path("modelfiles").path(name.toString()).asText())
                   .isEmpty());
       assertThat(directory.manifest(name, Digest.sha256(new byte[1]))).isEmpty();
+      assertThat(directory.holdsOneOf(List.of(tag))).isTrue();
+      assertThat(new OllamaDirectory(models.resolve("blobs")).holdsOneOf(List.of(tag))).isFalse();
       assertThatThrownBy(() -> new OllamaDirectory(models.resolve("unmounted")).manifest(name, id))
           .isInstanceOf(NoSuchFileException.class);
     }
@@ -108,6 +110,16 @@ class OllamaFilesTest {
     assertThat(OllamaDirectory.of(modelfile.formatted(DIGEST.replace(':', '-'))))
         .contains(new OllamaDirectory(Path.of("/srv/my models")));
     assertThat(OllamaDirectory.of("FROM a:cloud\n")).isEmpty();
+  }
+
+  @Test
+  void looksForTheDirectoryWhereOllamaDoes() {
+    assertThat(OllamaDirectory.ofThisUser(Map.of("HOME", "ann", "USERPROFILE", "ann")).models())
+        .isEqualTo(Path.of("ann", ".ollama", "models"));
+    assertThat(OllamaDirectory.ofThisUser(Map.of("OLLAMA_MODELS", " \"my models\"")).models())
+        .isEqualTo(Path.of("my models"));
+    assertThat(OllamaDirectory.ofThisUser(Map.of("OLLAMA_MODELS", "a\0b", "HOME", "")).models())
+        .isEqualTo(Path.of(System.getProperty("user.home"), ".ollama", "models"));
   }
 
   @Test
