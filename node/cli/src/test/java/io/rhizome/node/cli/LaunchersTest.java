@@ -102,6 +102,18 @@ class LaunchersTest {
     assertThat(launchAtHome(root, "", "status")).isEqualTo("installed");
   }
 
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
+  void aReleaseWithoutJavaUsesThatOfTheInstallation(@TempDir Path installation) throws IOException {
+    Path runtime = installation.resolve("runtime");
+    writeScript(Files.createDirectories(runtime.resolve("bin")).resolve("java"), "echo installed");
+    Files.writeString(runtime.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", "version");
+    launcher.environment().put("RHIZOME_INSTALLATION", installation.toString());
+
+    assertThat(outputOf(launcher).strip()).isEqualTo("installed");
+  }
+
   private static String launchAtHome(Path root, String release, String command) throws IOException {
     ProcessBuilder launcher = new ProcessBuilder("sh", root + "/bin/rhizome", command);
     launcher
@@ -116,9 +128,7 @@ class LaunchersTest {
                 release,
                 "RHIZOME_JAVA_OPTS",
                 "-Xshare:auto"));
-    try (InputStream output = launcher.redirectErrorStream(true).start().getInputStream()) {
-      return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
-    }
+    return outputOf(launcher).strip();
   }
 
   /** Returns what the launcher passes to Java on the system that {@code uname} calls so. */
@@ -136,6 +146,10 @@ class LaunchersTest {
     launcher.environment().put("JAVA_HOME", javaHome.toString());
     launcher.environment().put("PATH", javaHome.resolve("bin") + ":" + System.getenv("PATH"));
     launcher.environment().remove("RHIZOME_JAVA_OPTS");
+    return outputOf(launcher);
+  }
+
+  private static String outputOf(ProcessBuilder launcher) throws IOException {
     try (InputStream output = launcher.redirectErrorStream(true).start().getInputStream()) {
       return new String(output.readAllBytes(), StandardCharsets.UTF_8);
     }
