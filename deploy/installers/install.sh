@@ -96,6 +96,7 @@ main() {
     'Darwin arm64') platform=macos-aarch64 ;;
     *) fail "no archive fits $machine; use Linux on x86-64 or arm64, Apple silicon without Rosetta, or install.ps1 on Windows" ;;
   esac
+  [ $# = 1 ] || [ "$platform" != macos-aarch64 ] || fail "TorchScript needs Linux; leave out --pytorch"
   lock_installation
   mkdir -p "$work/files"
   fetch SHA256SUMS

@@ -102,6 +102,8 @@ class InstallScriptTest {
     assertThat(run(LINE, 1)).contains("could not get", archive);
     published.put("/SHA256SUMS", "<html>".getBytes(StandardCharsets.UTF_8));
     assertThat(run(LINE, 1)).contains("lists 0 archives of rhizome for linux-x86_64");
+    pretendMachine("Darwin", "arm64");
+    assertThat(run(LINE + " --pytorch", 1)).contains("leave out --pytorch");
     pretendMachine("Darwin", "x86_64");
     assertThat(run(LINE, 1)).contains("no archive fits Darwin x86_64");
 
@@ -109,10 +111,33 @@ class InstallScriptTest {
     assertThat(run("ls ~/.local/lib", 0)).doesNotContain("unpacking", "replaced");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "x86_64,Eclipse Adoptium,is for Intel Macs",
+    "aarch64,Homebrew,which another Mac may lack"
+  })
+  void namesAJdkThatDoesNotFitTheArchiveOfAMac(String processor, String vendor, String message)
+      throws Exception {
+    pretendMachine("Darwin", "arm64");
+    writeScript("jdk/bin/javac", "true");
+    writeScript(
+        "jdk/bin/java",
+        "printf '%%s = %%s\\n' java.home '%s' java.specification.version 17 os.arch %s java.vendor '%s'"
+            .formatted(dir.resolve("jdk"), processor, vendor));
+
+    assertThat(run("JAVA_HOME='%s/jdk' ../../deploy/package --local --from none".formatted(dir), 1))
+        .contains(message);
+  }
+
   private void pretendMachine(String system, String processor) throws IOException {
-    String script = "#!/bin/sh\n[ $1 = -s ] && echo %s || echo %s\n".formatted(system, processor);
-    assertThat(Files.writeString(dir.resolve("uname"), script).toFile().setExecutable(true))
-        .isTrue();
+    writeScript("uname", "[ $1 = -s ] && echo %s || echo %s".formatted(system, processor));
+  }
+
+  private void writeScript(String name, String line) throws IOException {
+    Path file = dir.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "#!/bin/sh\n" + line + "\n");
+    assertThat(file.toFile().setExecutable(true)).isTrue();
   }
 
   /** Publishes a release whose program passes its version and platform to a command. */
