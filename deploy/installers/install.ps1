@@ -14,7 +14,7 @@ $work = Join-Path ([IO.Path]::GetTempPath()) "rhizome-$([IO.Path]::GetRandomFile
 function Get-ReleaseFile([string] $Name) {
     $file = Join-Path $work $Name
     try {
-        Invoke-WebRequest -UseBasicParsing -Uri "$Release/$Name" -OutFile $file
+        Invoke-WebRequest -UseBasicParsing -TimeoutSec 120 -Uri "$Release/$Name" -OutFile $file
     } catch {
         throw "could not get $Release/$Name ($($_.Exception.Message)); check the address, and run the command again"
     }
