@@ -88,7 +88,7 @@ jobs:
 
   publish:
     if: github.ref_type == 'tag'
-    needs: [lint, test, archive]
+    needs: [lint, test, test-desktop, archive]
     runs-on: ubuntu-24.04
     container: debian:12 # The Debian packages get their Java runtimes from Debian.
     timeout-minutes: 45
