@@ -121,10 +121,26 @@ final class KeyCreateCommand implements Callable<Integer> {
                   AuthMethod.CERTIFICATE,
                   Bytes.of(PublicKeys.idInCertificate(certificate).bytes()));
       changes.add(Change.put(key.key(), key.body(), Change.ABSENT));
+      List<String> namesakes = idsOfKeysWithTheName(view);
       long version = view.propose(changes);
       print(text, version, view);
+      if (!namesakes.isEmpty()) {
+        spec.commandLine()
+            .getErr()
+            .printf(
+                "warning: earlier keys are also called '%s', and stay valid: %s; delete one with `rhizome key rm ID`%n",
+                name, String.join(", ", namesakes));
+      }
       return 0;
     }
+  }
+
+  private List<String> idsOfKeysWithTheName(PolicyView view) {
+    return view.snapshot().list(ApiKey.KIND).values().stream()
+        .map(resource -> ApiKey.parse(resource.key().name(), resource.body()))
+        .filter(key -> key.name().equals(name))
+        .map(ApiKey::id)
+        .toList();
   }
 
   private String tenant() {

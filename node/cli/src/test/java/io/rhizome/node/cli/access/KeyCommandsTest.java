@@ -61,6 +61,18 @@ class KeyCommandsTest {
   }
 
   @Test
+  void aSecondKeyOfOneNameWarnsThatTheFirstStaysValid() {
+    CliRun first = proven("key", "create", "phone");
+    String id = first.out().split("\\.", -1)[1];
+
+    assertThat(first.err()).doesNotContain("warning");
+    assertThat(proven("key", "create", "phone").err())
+        .contains("also called 'phone', and stay valid: " + id + ";");
+    assertThat(proven("key", "rm", id).status()).isZero();
+    assertThat(proven("key", "rm", "phone").status()).isZero();
+  }
+
+  @Test
   void anOperatorKeyGrantsReadAccess() {
     assertThat(proven("nodes").status()).isZero();
     assertThat(proven("status").status()).isZero();
