@@ -33,7 +33,10 @@ fetch() {
       curl --fail --silent --show-error --location --proto-redir =https --retry 3 --connect-timeout 30 \
         --speed-limit 1 --speed-time 120 --output "$work/$1" "$release/$1"
       ;;
-    *) cp "$release/$1" "$work/$1" ;;
+    *)
+      [ -d "$release" ] || fail "$release is no directory; if it is an address, put https:// before it"
+      cp "$release/$1" "$work/$1"
+      ;;
   esac || fail "could not get $release/$1; check the address, and run the command again"
 }
 

@@ -102,6 +102,8 @@ class InstallScriptTest {
     assertThat(run(LINE, 1)).contains("could not get", archive);
     published.put("/SHA256SUMS", "<html>".getBytes(StandardCharsets.UTF_8));
     assertThat(run(LINE, 1)).contains("lists 0 archives of rhizome for linux-x86_64");
+    assertThat(run("curl -fsSL $RELEASE/install.sh | sh -s ${RELEASE#http://}", 1))
+        .contains("put https:// before it");
     pretendMachine("Darwin", "arm64");
     assertThat(run(LINE + " --pytorch", 1)).contains("leave out --pytorch");
     pretendMachine("Darwin", "x86_64");
