@@ -122,7 +122,8 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
   private static String explainSearch(Set<Endpoint> asked, Set<Endpoint> silent) {
     String withAddress = "add the address that was printed with the code, after the code";
     if (asked.isEmpty()) {
-      return "found no node on this network; " + withAddress;
+      return "found no node on this network; check that `rhizome up` runs on the machine that made the code, and run `rhizome doctor` on both; otherwise "
+          + withAddress;
     }
     if (!silent.isEmpty()) {
       return "the node at %s gives no answer, and no other has made this code; let that port through its machine's firewall, and run the same command again"

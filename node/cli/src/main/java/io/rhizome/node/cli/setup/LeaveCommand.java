@@ -71,7 +71,7 @@ public final class LeaveCommand implements Callable<Integer> {
       print.accept(describe(outcome, id.shortName()));
       node.stopForGood();
       NodeRemains remains = NodeRemains.setAside(node.directory());
-      remains.describe(System.getenv()).forEach(print);
+      remains.describe(outcome, System.getenv()).forEach(print);
       if (policy.json) {
         out.println(
             Json.document(

@@ -80,7 +80,7 @@ final class LocalNode implements AutoCloseable {
     if (Files.exists(pairing)) {
       return new ConfigException(
           "this machine is only a client; stop `rhizome connect` and its service, if it has one, and delete %s. An operator ends its key with `rhizome key rm`"
-              .formatted(pairing));
+              .formatted(pairing.getParent()));
     }
     return new ConfigException(
         OtherNodes.ofThisUser()

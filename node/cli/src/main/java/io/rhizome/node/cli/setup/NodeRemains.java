@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import io.rhizome.node.cli.access.Departure;
 import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.store.platform.DirectoryEntries;
 import java.io.File;
@@ -40,12 +41,13 @@ record NodeRemains(Path directory) {
   }
 
   /** Lists what stays on this machine, a line each. */
-  List<String> describe(Map<String, String> environment) {
+  List<String> describe(Departure.Outcome outcome, Map<String, String> environment) {
     List<String> lines = new ArrayList<>(List.of("this stays on disk, and you can delete it:"));
     lines.add(
         "  %s (%s): the node's settings, key, stored models and history"
             .formatted(directory, size(directory)));
-    if (Files.exists(directory.resolve(NewMeshFiles.OPERATOR_KEY))) {
+    if (outcome != Departure.Outcome.LAST_NODE
+        && Files.exists(directory.resolve(NewMeshFiles.OPERATOR_KEY))) {
       lines.add(
           "    its operator.key still controls the mesh; keep it secret, or end it with `rhizome operator rm`");
     }

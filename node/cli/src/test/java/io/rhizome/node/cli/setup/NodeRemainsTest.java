@@ -4,6 +4,7 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.cli.access.Departure;
 import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import java.io.IOException;
@@ -32,12 +33,12 @@ final class NodeRemainsTest {
   void namesEachPlaceWithItsSizeAndWarnsOfAnOperatorsKey() throws IOException {
     Files.write(
         Files.createDirectory(dir.resolve(".djl.ai")).resolve("library"), new byte[5 << 19]);
+    NodeRemains remains = NodeRemains.setAside(node("operator.key"));
+    Map<String, String> environment = Map.of("HOME", dir.toString());
 
-    assertThat(
-            String.join(
-                "\n",
-                NodeRemains.setAside(node("operator.key"))
-                    .describe(Map.of("HOME", dir.toString()))))
+    assertThat(remains.describe(Departure.Outcome.LAST_NODE, environment))
+        .noneMatch(line -> line.contains("controls the mesh"));
+    assertThat(String.join("\n", remains.describe(Departure.Outcome.REVOKED, environment)))
         .contains("node.left (1 MiB)", "operator.key still controls the mesh", ".djl.ai (3 MiB)")
         .doesNotContain("could not be renamed");
   }
