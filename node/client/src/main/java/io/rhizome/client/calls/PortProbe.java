@@ -7,11 +7,14 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /** Detects whether a port uses TLS, for addresses without a scheme. */
 public final class PortProbe {
   private static final int CONNECT_MILLIS = 3_000;
-  private static final int ANSWER_MILLIS = 3_000;
+
+  /** A busy node that has just started needs seconds for its first answer. A call waits as long. */
+  private static final int ANSWER_MILLIS = 10_000;
 
   /** The first bytes of an HTTP/2 client, with an empty SETTINGS frame: RFC 9113, 3.4. */
   private static final byte[] GREETING =
@@ -20,26 +23,32 @@ public final class PortProbe {
   private PortProbe() {}
 
   /**
-   * Returns whether the port uses TLS. Returns false if it is unreachable; the next call reports
-   * that.
+   * Returns whether the port uses TLS. Returns false if it is closed; the next call reports that. A
+   * silent port may answer the next call, whose key must not cross a network in the clear. So it
+   * counts as plain only on loopback.
    */
   public static boolean speaksTls(Endpoint endpoint) {
+    return ask(endpoint, ANSWER_MILLIS).orElseGet(() -> !NodeAddress.isLoopback(endpoint.host()));
+  }
+
+  /** Returns whether the port uses TLS; empty if it is silent. */
+  static Optional<Boolean> ask(Endpoint endpoint, int answerMillis) {
     try (Socket socket = new Socket()) {
       try {
         socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
       } catch (IOException e) {
-        return false;
+        return e instanceof SocketTimeoutException ? Optional.empty() : Optional.of(false);
       }
-      socket.setSoTimeout(ANSWER_MILLIS);
+      socket.setSoTimeout(answerMillis);
       socket.getOutputStream().write(GREETING);
       // An HTTP/2 response starts with a zero length byte, HTTP/1.1 with 'H'. A TLS server sends
       // an alert or closes.
       int first = socket.getInputStream().read();
-      return first != 0 && first != 'H';
+      return Optional.of(first != 0 && first != 'H');
     } catch (SocketTimeoutException e) {
-      return false;
+      return Optional.empty();
     } catch (IOException e) {
-      return true;
+      return Optional.of(true);
     }
   }
 }
