@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class PortProbeTest {
   @Test
   void aSilentPortIsNotKnownToBePlain() throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(PortProbe.ask(new Endpoint("127.0.0.1", silent.getLocalPort()), 1)).isEmpty();
     }
   }
