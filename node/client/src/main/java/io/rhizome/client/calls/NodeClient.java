@@ -224,6 +224,9 @@ public final class NodeClient implements AutoCloseable {
         && credentials.known().authority() != null
         && !credentials.apiKey().isEmpty()
         && !NodeAddress.isLoopback(address.endpoint().host())) {
+      if (!PortProbe.isOpen(address.endpoint())) {
+        return true; // The first call says that the node is out of reach.
+      }
       throw new ConfigException(
           "%s does not speak TLS, though the mesh has the CA %s: the API key would cross the network in the clear; to allow that: --node plain://%s"
               .formatted(address.endpoint(), credentials.known().authority(), address.endpoint()));

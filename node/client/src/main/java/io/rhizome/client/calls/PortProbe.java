@@ -31,11 +31,25 @@ public final class PortProbe {
     return ask(endpoint, ANSWER_MILLIS).orElseGet(() -> !NodeAddress.isLoopback(endpoint.host()));
   }
 
+  /** Returns whether the port accepts a connection. */
+  static boolean isOpen(Endpoint endpoint) {
+    try (Socket socket = new Socket()) {
+      connect(socket, endpoint);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static void connect(Socket socket, Endpoint endpoint) throws IOException {
+    socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
+  }
+
   /** Returns whether the port uses TLS; empty if it is silent. */
   static Optional<Boolean> ask(Endpoint endpoint, int answerMillis) {
     try (Socket socket = new Socket()) {
       try {
-        socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
+        connect(socket, endpoint);
       } catch (IOException e) {
         return e instanceof SocketTimeoutException ? Optional.empty() : Optional.of(false);
       }

@@ -233,7 +233,6 @@ final class KnownEntries {
   }
 
   static boolean isLoopback(Endpoint endpoint) {
-    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(endpoint.host());
-    return literal == null ? endpoint.host().equals("localhost") : literal.isLoopbackAddress();
+    return NodeAddress.isLoopback(endpoint.host());
   }
 }

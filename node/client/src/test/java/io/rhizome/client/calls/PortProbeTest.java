@@ -2,18 +2,40 @@
 package io.rhizome.client.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.rhizome.gossip.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class PortProbeTest {
   @Test
   void aSilentPortIsNotKnownToBePlain() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(PortProbe.ask(new Endpoint("127.0.0.1", silent.getLocalPort()), 1)).isEmpty();
+    }
+  }
+
+  @Test
+  void aClosedPortOfAnotherMachineIsNotReportedAsPlain(@TempDir Path directory) throws IOException {
+    Path authority = directory.resolve("ca.pem");
+    Credentials credentials =
+        new Credentials("secret", null, null, new KnownMesh(authority, null, null));
+    // A socket that is bound but does not listen keeps its port closed.
+    try (Socket closed = new Socket()) {
+      closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      // This short form of 127.0.0.1 counts as the name of another machine.
+      Endpoint endpoint = new Endpoint("127.1", closed.getLocalPort());
+      assertThat(NodeAddress.isLoopback(endpoint.host())).isFalse();
+
+      assertThatCode(() -> new NodeClient(NodeAddress.of(endpoint), credentials).close())
+          .doesNotThrowAnyException();
     }
   }
 }
