@@ -127,6 +127,7 @@ public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
         findings.reported("batch_shed", "overload.batch_shed"),
         findings.reported("overload_idle_share", "overload.idle_share"),
         findings.reported("overload_stolen_share", "overload.stolen_share"),
+        findings.reported("overload_cold_ejections", "overload.cold_ejections"),
         findings.reported("crowd_cold_failed", "crowd.cold_failed"),
         findings.reported("crowd_cold_ejections", "crowd.cold_ejections"),
         findings.reported("soak_requests", "soak.requests"),

@@ -61,6 +61,7 @@ final class OverloadRow implements FaultsRow {
         counts from the scheduled send time.
         goodput: responses within the deadline that arrive in that time / (capacity x time).
         idle_share, stolen_share: CPU time under that load that was idle, or withheld by a hypervisor.
+        cold_ejections, ejections: holders that the entry ejected during the warm-up, and after it.
         """
         .formatted(
             capacity,
@@ -79,8 +80,9 @@ final class OverloadRow implements FaultsRow {
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     ErrorCounts errors = new ErrorCounts();
-    double before = mesh.counters().ejections();
+    double whenCold = mesh.counters().ejections();
     warm(mesh, scale);
+    double whenWarm = mesh.counters().ejections();
     RequestWindow alone = alone(mesh, errors);
     double capacity = mesh.environment().capacity();
     CpuTicks began = CpuTicks.read();
@@ -100,7 +102,8 @@ final class OverloadRow implements FaultsRow {
         .with("goodput", good / (capacity * length(scale).toSeconds()))
         .with("idle_share", ended.idleShareSince(began))
         .with("stolen_share", ended.stolenShareSince(began))
-        .with("ejections", mesh.counters().ejections() - before);
+        .with("cold_ejections", whenWarm - whenCold)
+        .with("ejections", mesh.counters().ejections() - whenWarm);
   }
 
   private void warm(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
