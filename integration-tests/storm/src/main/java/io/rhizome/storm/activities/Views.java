@@ -38,7 +38,7 @@ public final class Views implements Activity {
           "alerts",
           "explain?model=");
   private static final List<String> COMMANDS =
-      List.of("status", "status --mesh", "mesh events", "node ls");
+      List.of("status", "status --mesh --every 1m", "mesh events", "node ls");
 
   private final Stage stage;
   private final World world;
@@ -70,7 +70,7 @@ public final class Views implements Activity {
 
   private Optional<String> runCommand(MeshNode node) {
     String line = Stage.pick(COMMANDS, random).orElseThrow();
-    // `status --mesh` reads two views.
+    // `status --mesh` reads several views.
     Program command =
         stage.mesh().startCommand(node, line.split(" ", -1)).await(LIMIT.multipliedBy(2));
     return command.succeeded() ? Optional.empty() : Optional.of(command.toString());
