@@ -112,6 +112,7 @@ public final class Alerts implements Activity {
     faults.putAll(StandIn.faults("pager", List.of(pager)));
     faults.put("pager-needed", new UndeliverableAlert(faults.values()));
     faults.put("alert-owners", new AlertOwnerRestarts(world, this::senderOfAbsence));
+    faults.put("unsaved-alert", new UnsavedAlert(this::hasOpenAlert));
     MeshNode via = stage.permanent().get(0);
     mesh.apply(via, DOCUMENTS.formatted(pager.address(), Webhook.PORT)).orThrow();
     mesh.operate(via, "alert", "silence", "--subject", "spare", "--for", "1h").orThrow();
@@ -263,6 +264,11 @@ public final class Alerts implements Activity {
         .filter(notice -> notice.label("subject").equals(site))
         .map(Notice::sender)
         .findFirst();
+  }
+
+  private boolean hasOpenAlert(MeshNode sender) {
+    return latest.values().stream()
+        .anyMatch(notice -> notice.isFiring() && notice.sender().equals(sender.name()));
   }
 
   private MeshNode node(String name) {
