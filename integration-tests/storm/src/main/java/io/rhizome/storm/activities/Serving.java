@@ -9,6 +9,7 @@ import io.rhizome.storm.models.PlainModel;
 import io.rhizome.storm.models.SharedModel;
 import io.rhizome.storm.models.Zone;
 import io.rhizome.storm.stage.Activity;
+import io.rhizome.storm.stage.Fault;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.MeshNode;
@@ -85,6 +86,11 @@ public final class Serving implements Activity {
     lasting.forEach(node -> judge.addPinnedHolder(SharedModel.NAME, node));
     judge.addPinnedHolder(LoneModel.MODEL.name(), LoneModel.holder(stage));
     stage.members().forEach(judge::addEntry);
+  }
+
+  @Override
+  public Map<String, Fault> faults() {
+    return Map.of("missed-rollout", new MissedRollout(upgrade));
   }
 
   private int minCopies() {

@@ -49,6 +49,7 @@ final class Upgrade {
   private final Stage stage;
   private final Random random;
   private final boolean compares;
+  private boolean begun;
 
   private interface Command {
     Program run(MeshNode via) throws IOException;
@@ -65,8 +66,22 @@ final class Upgrade {
     return compares ? OLD : NEW;
   }
 
+  boolean hasBegun() {
+    return begun;
+  }
+
+  /** Returns whether a node that runs the upgrade's commands knows that the new version has won. */
+  boolean hasCompleted() {
+    return stage
+        .mesh()
+        .admin(PlainModel.holders(stage).get(0), "rollouts")
+        .filter(answer -> answer.at("/rollouts/0/phase").asText().equals("COMPLETED"))
+        .isPresent();
+  }
+
   void run() throws IOException {
     stage.world().await(Stage.around(MEAN_START, random), () -> !stage.isStormy());
+    begun = true;
     String rollout =
         ROLLOUT.formatted(Stage.pick(stage.mesh().sites(), random).orElseThrow())
             + (compares ? "  compare: {percent: 100}\n" : "");
