@@ -11,26 +11,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.LongSupplier;
 
 /**
- * All nodes lose power just after a key was deleted, and one returns alone. It has only its own
- * disk to learn of the deletion from.
+ * All nodes lose power just after a change of policy, and one returns alone. It has only its own
+ * disk to learn of the change from. Any node must keep the deletion of a key, and a voter must keep
+ * every change.
  */
 record LoneRestart(Ledger ledger, PolicyWatch watch) implements Fault {
-  private static final Duration DELETION_WAIT = Duration.ofSeconds(45);
+  private static final Duration CHANGE_WAIT = Duration.ofSeconds(45);
 
   @Override
   public Optional<Outage> strike(Stage stage, Random random) throws Exception {
-    int deleted = ledger.deletedKeys().size();
-    if (!stage.world().await(DELETION_WAIT, () -> ledger.deletedKeys().size() > deleted)) {
+    boolean ofVoter = random.nextBoolean();
+    LongSupplier changes =
+        () -> ofVoter ? ledger.newestAt(stage.world().now()) : ledger.deletedKeys().size();
+    long before = changes.getAsLong();
+    if (!stage.world().await(CHANGE_WAIT, () -> changes.getAsLong() > before)) {
       return Optional.empty();
     }
     stage.untouched().forEach(watch::look);
     List<MeshNode> others = new ArrayList<>(stage.members());
-    if (!stage.isStormy() || !stage.untouched().containsAll(others)) {
+    List<MeshNode> choices = others.stream().filter(node -> !ofVoter || watch.votes(node)).toList();
+    MeshNode lone = Stage.pick(choices, random).orElse(null);
+    if (lone == null || !stage.isStormy() || !stage.untouched().containsAll(others)) {
       return Optional.empty();
     }
-    MeshNode lone = others.remove(random.nextInt(others.size()));
+    others.remove(lone);
     Outage brief = stage.record(ProcessFaults.cutPower(stage, List.of(lone), random));
     Outage lasting = ProcessFaults.cutPower(stage, others, random);
     var unused = stage.world().spawn("lone-restart", () -> brief.end(stage.world()));

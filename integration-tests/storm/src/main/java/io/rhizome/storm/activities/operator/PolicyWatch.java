@@ -63,6 +63,10 @@ final class PolicyWatch {
       return voters;
     }
 
+    boolean follows() {
+      return status.path("role").asText().equals("FOLLOWER");
+    }
+
     boolean leads() {
       return status.path("role").asText().equals("LEADER");
     }
@@ -95,6 +99,12 @@ final class PolicyWatch {
         };
     return world.spawn(
         "watch-" + node, () -> stage.repeat(MEAN_PAUSE, world.random("watch " + node), step));
+  }
+
+  /** Returns whether a node had a vote when it last showed its policy. */
+  boolean votes(MeshNode node) {
+    Sight last = sights.get(node);
+    return last != null && !last.follows();
   }
 
   /** Checks a node, and returns false if it shows no policy. */
@@ -147,8 +157,7 @@ final class PolicyWatch {
     }
     if (!new Paths(stage, world.now()).hadFaultyDisk(node)) {
       shown.merge(node, now.version(), Math::max);
-      boolean follows = now.status.path("role").asText().equals("FOLLOWER");
-      if (!follows || (!restarted && before.version() == now.version())) {
+      if (!now.follows() || (!restarted && before.version() == now.version())) {
         saved.merge(node, now.version() - now.status.path("skipped_versions").asLong(), Math::max);
       }
     }
