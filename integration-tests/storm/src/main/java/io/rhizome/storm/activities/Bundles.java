@@ -45,6 +45,9 @@ public final class Bundles implements Activity {
   private static final Duration POLL = Duration.ofSeconds(3);
   private static final int FACTOR_BASE = 20_000;
 
+  private static final double DATAGRAM_LOSS = 0.3;
+  private static final Duration LOSS_TIME = Duration.ofSeconds(2);
+
   /** A key is made this many bundles before its deletion, so that a cut-off site knows it. */
   private static final int KEYS_AHEAD = 3;
 
@@ -184,6 +187,7 @@ public final class Bundles implements Activity {
   /** Returns whether the node has taken the bundle. */
   private boolean offerWhole(Bundle bundle) {
     Duration start = world.now();
+    loseDatagrams(bundle.entry);
     Program taken = take(bundle.file, bundle.entry);
     if (taken.succeeded()) {
       world.reached(
@@ -194,6 +198,16 @@ public final class Bundles implements Activity {
       world.violation(TAKES_EFFECT, taken.toString());
     }
     return taken.succeeded();
+  }
+
+  /** With some loss, the news of a bundle may overtake that of its model. */
+  private void loseDatagrams(MeshNode node) {
+    Duration end = world.now().plus(LOSS_TIME);
+    Random loss = new Random(random.nextLong());
+    world
+        .network()
+        .loseDatagrams(
+            node.host(), () -> world.now().compareTo(end) < 0 && loss.nextDouble() < DATAGRAM_LOSS);
   }
 
   /** Only its revocations may count. {@link #awaitEffect} then finds what it has undone. */

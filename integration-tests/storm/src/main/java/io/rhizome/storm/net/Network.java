@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ public final class Network {
   private final Set<Host> everywhere = new HashSet<>();
   private final Set<Set<Host>> withoutTcp = new HashSet<>();
   private final Map<Set<Host>, Long> tcpDelayNanos = new HashMap<>();
+  private final Map<Host, BooleanSupplier> datagramLoss = new HashMap<>();
   private final Map<Host, InetAddress> inVpn = new HashMap<>();
   private final Set<Host> onlyInVpn = new HashSet<>();
   private long natIdleNanos = Long.MAX_VALUE;
@@ -137,6 +139,11 @@ public final class Network {
     tcpDelayNanos.put(Set.of(one, other), delay.toNanos());
   }
 
+  /** Drops each datagram of a host for which the supplier returns true. Replaces the last one. */
+  public void loseDatagrams(Host from, BooleanSupplier lost) {
+    datagramLoss.put(from, lost);
+  }
+
   /** Lets all NATs reset the connections that were idle for longer than this. */
   public void forgetIdleConnections(long afterNanos) {
     natIdleNanos = afterNanos;
@@ -219,7 +226,9 @@ public final class Network {
       return OptionalLong.empty();
     }
     if (datagram) {
-      return links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes);
+      return datagramLoss.getOrDefault(from, () -> false).getAsBoolean()
+          ? OptionalLong.empty()
+          : links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes);
     }
     OptionalLong usual = links.segmentDelay(from.name(), target.name(), HEADER_BYTES + bytes);
     return usual.isEmpty() || tcpDelayNanos.isEmpty()
