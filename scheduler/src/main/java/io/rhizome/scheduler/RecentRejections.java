@@ -35,7 +35,10 @@ final class RecentRejections {
    * @return the time until which similar requests are withheld
    */
   synchronized long add(long nowNanos, Request request, long retryNanos, Load load) {
-    long length = Math.min(MAX_NANOS, load.drainNanos() / QUEUE_SHARE);
+    // A peer's load leaves out its queued batch requests while live ones arrive. Its retry delay
+    // is their wait.
+    long hiddenNanos = request.priority() == Priority.BATCH ? retryNanos : 0;
+    long length = Math.min(MAX_NANOS, Math.max(load.drainNanos(), hiddenNanos) / QUEUE_SHARE);
     if (length <= 0 || retryNanos <= 0) {
       return nowNanos;
     }
