@@ -158,6 +158,16 @@ class PeersTest {
   }
 
   @Test
+  void batchRequestsAreWithheldAlthoughTheLoadLeavesTheirQueueOut() {
+    Request request = Request.entering(MODEL, 0, 10).withPriority(Priority.BATCH);
+    peers.onRefusal(0, A, request, 120 * MILLI, IDLE);
+
+    assertThat(peers.retryNanos(30 * MILLI - 1, A, request)).isEqualTo(120 * MILLI);
+    assertThat(peers.retryNanos(30 * MILLI, A, request)).isZero();
+    assertThat(peers.retryNanos(0, A, request.withPriority(Priority.STANDARD))).isZero();
+  }
+
+  @Test
   void aRefusalByAnEmptyQueueStandsForNoOther() {
     Request request = Request.entering(MODEL, 0, 10);
     peers.onRefusal(0, A, request, 70 * MILLI, IDLE);
