@@ -33,8 +33,10 @@ public final class AdmissionLanes<W> {
   /** Creates idle lanes. */
   public AdmissionLanes(AdmissionConfig config) {
     int workers = config.initialLimit();
-    lanes.add(
-        new Admission<>(config, new ConcurrencyLimit(workers, config.maxLimit()), true, lanes));
+    // With a worker for each request, a late start means a busy processor. A lower limit would not
+    // shorten that wait, so it would fall to 1.
+    SlotLimit ofShort = new ConcurrencyLimit(workers, workers, config.maxLimit());
+    lanes.add(new Admission<>(config, ofShort, true, lanes));
     // No request displaces one of another lane, so long ones leave a quarter of the queue.
     AdmissionConfig ofLong =
         new AdmissionConfig(workers, workers, config.queueCapacity() - config.queueCapacity() / 4);

@@ -22,7 +22,7 @@ import io.rhizome.gossip.Backoff;
  *
  * <p>Thread wake-up time is subtracted because it would dominate for models that run for
  * microseconds. If the next window reverts an increase, the pause before the next increase doubles,
- * up to 64 windows. The limit is at least 1. Not thread-safe.
+ * up to 64 windows. Not thread-safe.
  */
 final class ConcurrencyLimit implements SlotLimit {
   private static final long WINDOW_NANOS = 100_000_000L;
@@ -34,12 +34,11 @@ final class ConcurrencyLimit implements SlotLimit {
   private static final int STEP_SHARE = 10;
   private static final Backoff PAUSE_WINDOWS = new Backoff(1, 64);
 
+  private final int min;
   private final int max;
   private double limit;
   private long changedNanos;
   private boolean changed;
-  private long firstEndNanos;
-  private boolean hasEnded;
   private long windowNanos;
   private int samples;
   private double ran;
@@ -52,8 +51,14 @@ final class ConcurrencyLimit implements SlotLimit {
 
   /** A limit that begins at {@code initial} and stays within 1 and {@code max}. */
   ConcurrencyLimit(int initial, int max) {
-    this.max = Math.max(1, max);
-    this.limit = Math.max(1, Math.min(initial, this.max));
+    this(1, initial, max);
+  }
+
+  /** A limit that stays within {@code min}, which must be positive, and {@code max}. */
+  ConcurrencyLimit(int min, int initial, int max) {
+    this.min = min;
+    this.max = Math.max(min, max);
+    this.limit = Math.max(min, Math.min(initial, this.max));
   }
 
   @Override
@@ -72,19 +77,12 @@ final class ConcurrencyLimit implements SlotLimit {
       // The request was submitted under the previous limit. Counting it would correct twice.
       return;
     }
-    if (!hasEnded) {
-      hasEnded = true;
-      firstEndNanos = nowNanos;
-    }
     if (samples == 0) {
       windowNanos = nowNanos;
     }
     samples++;
     ran += Math.max(0, ranNanos);
-    // The first requests wait for threads to start and classes to load, which shows no full
-    // executor.
-    boolean wasCold = nowNanos - tookNanos - firstEndNanos < 0;
-    took += Math.max(0, wasCold ? ranNanos : Math.max(ranNanos, tookNanos));
+    took += Math.max(0, Math.max(ranNanos, tookNanos));
     if (nowNanos - windowNanos >= WINDOW_NANOS && samples >= MIN_SAMPLES) {
       double before = limit;
       adjust();
@@ -109,7 +107,7 @@ final class ConcurrencyLimit implements SlotLimit {
       pause = (int) PAUSE_WINDOWS.next(pause);
       windowsToWait = pause;
     } else if (gradient < 1) {
-      limit = Math.max(1, limit * Math.max(MIN_GRADIENT, gradient));
+      limit = Math.max(min, limit * Math.max(MIN_GRADIENT, gradient));
       pause = 1;
       windowsToWait = 1;
     } else if (reached && share < NEGLIGIBLE_WAIT && --windowsToWait <= 0) {

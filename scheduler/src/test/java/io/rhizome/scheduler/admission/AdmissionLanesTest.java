@@ -65,6 +65,17 @@ class AdmissionLanesTest {
   }
 
   @Test
+  void waitingForABusyProcessorDoesNotLowerTheLimitBelowTheWorkers() {
+    for (long now = 0; now < 10 * SECOND; now += SECOND / 20) {
+      Ticket<String> query = ticket(now + SECOND);
+      lanes.offer(now, query, 1);
+      lanes.onEnd(now + SECOND / 20, query, SECOND / 200);
+    }
+
+    assertThat(lanes.load(10 * SECOND).limit()).isEqualTo(2);
+  }
+
+  @Test
   void waitingForPartsDoesNotLowerTheLimitOfQueries() {
     lanes.offer(0, ticket(600 * SECOND), 1_000);
 

@@ -95,7 +95,7 @@ class ConcurrencyLimitTest {
 
   @Test
   void theWaitsOfAColdExecutorDoNotLowerTheLimit() {
-    ConcurrencyLimit cold = new ConcurrencyLimit(16, 64);
+    ConcurrencyLimit cold = new ConcurrencyLimit(16, 16, 64);
 
     for (long millis = 500; millis < 660; millis += 10) {
       cold.onEnd(millis * 1_000_000, 200_000_000, millis * 1_000_000);
