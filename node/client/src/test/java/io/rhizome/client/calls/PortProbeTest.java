@@ -2,9 +2,10 @@
 package io.rhizome.client.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,8 +35,14 @@ class PortProbeTest {
       Endpoint endpoint = new Endpoint("127.1", closed.getLocalPort());
       assertThat(NodeAddress.isLoopback(endpoint.host())).isFalse();
 
-      assertThatCode(() -> new NodeClient(NodeAddress.of(endpoint), credentials).close())
-          .doesNotThrowAnyException();
+      NodeInfo self =
+          NodeInfo.newBuilder()
+              .setApiAddress(endpoint.toString())
+              .setNodeId(NodeId.of(new byte[NodeId.BYTES]).toString())
+              .build();
+      try (NodeClient client = new NodeClient(NodeAddress.of(endpoint), credentials)) {
+        assertThat(client.address(self).transport()).isEqualTo(NodeAddress.Transport.TLS);
+      }
     }
   }
 }
