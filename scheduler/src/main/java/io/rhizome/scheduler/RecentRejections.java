@@ -36,8 +36,9 @@ final class RecentRejections {
    */
   synchronized long add(long nowNanos, Request request, long retryNanos, Load load) {
     // A peer's load leaves out its queued batch requests while live ones arrive. Its retry delay
-    // is their wait.
-    long hiddenNanos = request.priority() == Priority.BATCH ? retryNanos : 0;
+    // is their wait, but a short delay may be only the least that a peer names.
+    boolean hidden = request.priority() == Priority.BATCH && retryNanos >= MAX_NANOS;
+    long hiddenNanos = hidden ? retryNanos : 0;
     long length = Math.min(MAX_NANOS, Math.max(load.drainNanos(), hiddenNanos) / QUEUE_SHARE);
     if (length <= 0 || retryNanos <= 0) {
       return nowNanos;

@@ -170,9 +170,12 @@ class PeersTest {
   @Test
   void aRefusalByAnEmptyQueueStandsForNoOther() {
     Request request = Request.entering(MODEL, 0, 10);
+    Request batch = request.withPriority(Priority.BATCH);
     peers.onRefusal(0, A, request, 70 * MILLI, IDLE);
+    peers.onRefusal(0, A, batch, 20 * MILLI, IDLE);
 
     assertThat(peers.retryNanos(0, A, request)).isZero();
+    assertThat(peers.retryNanos(0, A, batch)).isZero();
   }
 
   @Test

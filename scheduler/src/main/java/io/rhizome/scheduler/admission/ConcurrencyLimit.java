@@ -22,7 +22,7 @@ import io.rhizome.gossip.Backoff;
  *
  * <p>Thread wake-up time is subtracted because it would dominate for models that run for
  * microseconds. If the next window reverts an increase, the pause before the next increase doubles,
- * up to 64 windows. Not thread-safe.
+ * up to 64 windows. The limit never falls below its minimum. Not thread-safe.
  */
 final class ConcurrencyLimit implements SlotLimit {
   private static final long WINDOW_NANOS = 100_000_000L;
