@@ -28,7 +28,7 @@ record MissedRollout(Upgrade upgrade) implements Fault {
   @Override
   public Optional<Outage> strike(Stage stage, Random random) throws Exception {
     World world = stage.world();
-    if (upgrade.hasBegun() || !stage.outages().isEmpty()) {
+    if (!upgrade.isStillToWin() || !stage.outages().isEmpty()) {
       return Optional.empty();
     }
     // The permanent nodes run the upgrade's commands.

@@ -39,7 +39,7 @@ record UnsavedAlert(Predicate<MeshNode> hasOpenAlert) implements Fault {
     world.pass(Stage.around(Duration.ofSeconds(5), random));
     disk.end(world);
     world.pass(SAVE_TIME);
-    if (!hasOpenAlert.test(node) || !stage.untouched().contains(node)) {
+    if (!stage.isStormy() || !hasOpenAlert.test(node) || !stage.untouched().contains(node)) {
       return Optional.empty();
     }
     world.reached("a node loses its power just after its disk has recovered");

@@ -66,8 +66,9 @@ final class Upgrade {
     return compares ? OLD : NEW;
   }
 
-  boolean hasBegun() {
-    return begun;
+  /** Returns whether the upgrade has yet to begin, and will not be reverted. */
+  boolean isStillToWin() {
+    return !begun && !compares;
   }
 
   /** Returns whether a node that runs the upgrade's commands knows that the new version has won. */
