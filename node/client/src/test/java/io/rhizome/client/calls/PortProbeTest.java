@@ -31,8 +31,8 @@ class PortProbeTest {
     // A socket that is bound but does not listen keeps its port closed.
     try (Socket closed = new Socket()) {
       closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      // This short form of 127.0.0.1 counts as the name of another machine.
-      Endpoint endpoint = new Endpoint("127.1", closed.getLocalPort());
+      // In capitals, localhost counts as the name of another machine.
+      Endpoint endpoint = new Endpoint("LOCALHOST", closed.getLocalPort());
       assertThat(NodeAddress.isLoopback(endpoint.host())).isFalse();
 
       NodeInfo self =
