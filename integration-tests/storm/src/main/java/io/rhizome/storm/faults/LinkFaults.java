@@ -57,7 +57,9 @@ public final class LinkFaults {
       return faults;
     }
     if (mesh.sites().size() > 1) {
-      return all();
+      Map<String, Fault> faults = new HashMap<>(all());
+      faults.put("lost-detour", new LostDetour(this));
+      return faults;
     }
     return mesh.nodes().size() > 1
         ? Map.of("cut-node", this::cutNode, "proxy-only", new ProxyFault(this))
@@ -124,10 +126,13 @@ public final class LinkFaults {
     Collections.shuffle(nodes, random);
     MeshNode first = nodes.get(0);
     nodes.removeIf(node -> !stage.mesh().hasLink(first, node));
-    String text = "the link between " + nodes.get(0) + " and " + nodes.get(1) + " is broken";
-    return Optional.of(
-        cutBothWays(stage, text, nodes.subList(0, 1), nodes.subList(1, 2))
-            .namedBy(ProcessFaults.names(nodes.subList(0, 2))));
+    return Optional.of(breakLink(stage, first, nodes.get(1)));
+  }
+
+  Outage breakLink(Stage stage, MeshNode one, MeshNode other) {
+    String text = "the link between " + one + " and " + other + " is broken";
+    return cutBothWays(stage, text, List.of(one), List.of(other))
+        .namedBy(List.of(one.name(), other.name()));
   }
 
   private Outage cutBothWays(Stage stage, String text, List<MeshNode> one, List<MeshNode> other) {

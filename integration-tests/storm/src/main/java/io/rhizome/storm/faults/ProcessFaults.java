@@ -66,7 +66,7 @@ public final class ProcessFaults {
         .map(Outage::kind);
   }
 
-  private static Outage kill(Stage stage, List<MeshNode> nodes, Random random) {
+  static Outage kill(Stage stage, List<MeshNode> nodes, Random random) {
     nodes.forEach(node -> node.program().process().kill());
     return absent(stage, "kill -9 of ", nodes);
   }
