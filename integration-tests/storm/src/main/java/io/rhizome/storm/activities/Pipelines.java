@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -80,6 +81,10 @@ public final class Pipelines implements Activity {
   private final Map<String, Fault> faults = new HashMap<>();
   private final List<StandIn> brokers = new ArrayList<>();
   private final Sensors sensors;
+
+  /** The node that got the latest message of each topic. */
+  private final Map<String, MeshNode> readers = new HashMap<>();
+
   private int rounds;
 
   public Pipelines(Stage stage) {
@@ -100,6 +105,8 @@ public final class Pipelines implements Activity {
     brokers.add(source);
     faults.putAll(StandIn.faults("broker", brokers, source.address()));
     faults.put("broker-blip", source.blip());
+    faults.put(
+        "stalled-gossip", new StalledGossip(() -> Optional.ofNullable(readers.get("posted"))));
     faults.putAll(StandIn.faults("sink", List.of(sink), "posted/sink"));
     String documents =
         (DOCUMENTS + "---\n" + Sensors.DOCUMENT)
@@ -215,6 +222,7 @@ public final class Pipelines implements Activity {
 
         @Override
         public void onSent(Broker.Message message) {
+          readers.put(message.topic(), node);
           Objects.requireNonNull(trails.get(message)).onSent(connection, world.now());
         }
       };

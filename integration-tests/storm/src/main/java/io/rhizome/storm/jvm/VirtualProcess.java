@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** A group of threads that stop and end together. A thread joins the process that starts it. */
@@ -14,7 +15,7 @@ public final class VirtualProcess {
   private final List<Thread> shutdownHooks = new ArrayList<>();
   private final List<VirtualThread> due = new ArrayList<>();
   private final Map<String, Object> statics = new HashMap<>();
-  private boolean frozen;
+  private Predicate<Thread> frozen = thread -> false;
   private boolean ended;
   private long wakeUps;
 
@@ -66,11 +67,16 @@ public final class VirtualProcess {
 
   /** Stops all threads as SIGSTOP does. The kernel still takes packets for them. */
   public void freeze() {
-    frozen = true;
+    frozen = thread -> true;
+  }
+
+  /** Stops only the threads whose names begin with a prefix. */
+  public void freezeThreads(String prefix) {
+    frozen = thread -> thread.getName().startsWith(prefix);
   }
 
   public void thaw() {
-    frozen = false;
+    frozen = thread -> false;
     due.forEach(thread -> Scheduler.resumeAfter(thread, 0));
     due.clear();
   }
@@ -95,12 +101,13 @@ public final class VirtualProcess {
     shutdownHooks.add(hook);
   }
 
-  /** Returns whether a thread may take its turn. That of a frozen process is kept for later. */
+  /** Returns whether a thread may take its turn. That of a frozen thread is kept for later. */
   boolean admits(VirtualThread thread) {
-    if (frozen && !ended) {
+    boolean held = frozen.test(thread.thread);
+    if (held && !ended) {
       due.add(thread);
     }
-    boolean admitted = !frozen && !ended;
+    boolean admitted = !held && !ended;
     wakeUps += admitted ? 1 : 0;
     return admitted;
   }
