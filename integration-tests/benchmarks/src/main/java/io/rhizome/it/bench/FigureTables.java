@@ -104,18 +104,21 @@ final class FigureTables {
         + (gates.isEmpty() ? "" : "\n| gate | measured | limit |\n|---|---|---|\n" + gates);
   }
 
-  private static String caption(ResultFile result) {
-    Map<String, List<String>> keptByCommit = new LinkedHashMap<>();
+  /** Names the machine and the commit of a run, and those of each row that differs from it. */
+  static String caption(ResultFile result) {
+    Map<Origin, List<String>> byOrigin = new LinkedHashMap<>();
     result
         .keptRows()
         .forEach(
             (row, origin) ->
-                keptByCommit
-                    .computeIfAbsent(origin.shortCommit(), commit -> new ArrayList<>())
-                    .add("`" + row + "`"));
-    keptByCommit.remove(result.origin().shortCommit());
+                byOrigin.computeIfAbsent(origin, first -> new ArrayList<>()).add("`" + row + "`"));
+    byOrigin.remove(result.origin());
     List<String> kept = new ArrayList<>();
-    keptByCommit.forEach((commit, rows) -> kept.add(String.join(", ", rows) + " at " + commit));
+    byOrigin.forEach(
+        (origin, rows) -> {
+          String cpu = origin.cpu().equals(result.origin().cpu()) ? "" : " on " + origin.cpu();
+          kept.add(String.join(", ", rows) + " at " + origin.shortCommit() + cpu);
+        });
     return "%s, commit %s%s:\n"
         .formatted(
             result.machine(),

@@ -52,11 +52,12 @@ final class ResultFile {
 
   /** Returns the origin of all rows but the {@linkplain #keptRows kept ones}. */
   Origin origin() {
-    return origin(json);
+    return origin(json, json.at("/machine/cpu"));
   }
 
-  private static Origin origin(JsonNode fields) {
-    return new Origin(fields.path("commit").asText(), fields.path("lastRelease").asText());
+  private static Origin origin(JsonNode fields, JsonNode cpu) {
+    return new Origin(
+        fields.path("commit").asText(), fields.path("lastRelease").asText(), cpu.asText());
   }
 
   /** Returns the origin of each row that is kept from an earlier run. */
@@ -64,7 +65,7 @@ final class ResultFile {
     Map<String, Origin> kept = new LinkedHashMap<>();
     json.path("keptRows")
         .properties()
-        .forEach(row -> kept.put(row.getKey(), origin(row.getValue())));
+        .forEach(row -> kept.put(row.getKey(), origin(row.getValue(), row.getValue().path("cpu"))));
     return kept;
   }
 

@@ -88,7 +88,10 @@ final class AllBenchmarksTest {
     write("dirty", new Commit(HEAD.id(), true), Map.of(), Map.of());
     write("partial", HEAD, Map.of("row", RowBenchmark.NOT_CHOSEN), Map.of());
     write(
-        "mixed", HEAD, Map.of(), Map.of("row", new Origin("other", ReleasedDistribution.BASELINE)));
+        "mixed",
+        HEAD,
+        Map.of(),
+        Map.of("row", new Origin("other", ReleasedDistribution.BASELINE, "Z80")));
 
     assertThat(runAll("done", "earlier", "dirty", "partial", "mixed", "new")).isZero();
 

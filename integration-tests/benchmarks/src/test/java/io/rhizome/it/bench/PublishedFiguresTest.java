@@ -56,9 +56,9 @@ final class PublishedFiguresTest {
     Map<String, Origin> kept =
         Map.of(
             "old",
-            new Origin("abc", "e69fea3"),
+            new Origin("abc", "e69fea3", "Z80"),
             "new",
-            new Origin("def", ReleasedDistribution.BASELINE));
+            new Origin("def", ReleasedDistribution.BASELINE, "Z80"));
 
     assertThat(publish("hop", kept).get("hop"))
         .extracting(ResultFile::outdatedParts)

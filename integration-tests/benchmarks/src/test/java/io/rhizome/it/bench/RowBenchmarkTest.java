@@ -32,7 +32,8 @@ final class RowBenchmarkTest {
     Files.writeString(
         Files.createDirectories(checkout.results()).resolve("two.json"),
         """
-        {"commit": "abc", "lastRelease": "%s", "rows": [{"row": "long", "lost": 3}]}
+        {"commit": "abc", "lastRelease": "%s", "machine": {"cpu": "Z80"},
+         "rows": [{"row": "long", "lost": 3}]}
         """
             .formatted(lastRelease));
     return checkout;
@@ -43,7 +44,8 @@ final class RowBenchmarkTest {
   }
 
   @Test
-  void publishingOneRowKeepsTheOtherAndNamesItsCommit(@TempDir Path root) throws Exception {
+  void publishingOneRowKeepsTheOtherAndNamesItsCommitAndProcessor(@TempDir Path root)
+      throws Exception {
     Checkout checkout = withLongRow(root, ReleasedDistribution.BASELINE);
 
     for (int run = 0; run < 2; run++) {
@@ -51,7 +53,8 @@ final class RowBenchmarkTest {
       ResultFile result = ResultFile.read(checkout.results(), "two");
       assertThat(result.figures()).map(Figure::text).containsExactly("1", "3");
       assertThat(result.keptRows())
-          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.BASELINE)));
+          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.BASELINE, "Z80")));
+      assertThat(FigureTables.caption(result)).contains("`long` at abc on Z80");
     }
   }
 
