@@ -82,10 +82,12 @@ public final class Pipelines implements Activity {
   private final List<StandIn> brokers = new ArrayList<>();
   private final Sensors sensors;
 
-  /** The node that got the latest message of each topic. */
-  private final Map<String, MeshNode> readers = new HashMap<>();
+  /** The latest delivery of each topic. */
+  private final Map<String, Delivery> deliveries = new HashMap<>();
 
   private int rounds;
+
+  private record Delivery(MeshNode node, Duration time) {}
 
   public Pipelines(Stage stage) {
     this.stage = stage;
@@ -105,8 +107,7 @@ public final class Pipelines implements Activity {
     brokers.add(source);
     faults.putAll(StandIn.faults("broker", brokers, source.address()));
     faults.put("broker-blip", source.blip());
-    faults.put(
-        "stalled-gossip", new StalledGossip(() -> Optional.ofNullable(readers.get("posted"))));
+    faults.put("stalled-gossip", new StalledGossip(() -> recentReader("posted")));
     faults.putAll(StandIn.faults("sink", List.of(sink), "posted/sink"));
     String documents =
         (DOCUMENTS + "---\n" + Sensors.DOCUMENT)
@@ -130,6 +131,12 @@ public final class Pipelines implements Activity {
     stage.repeat(PAUSE, world.random("publisher"), this::publish);
     watching.join();
     breaking.join();
+  }
+
+  private Optional<MeshNode> recentReader(String topic) {
+    return Optional.ofNullable(deliveries.get(topic))
+        .filter(last -> world.now().minus(last.time()).compareTo(PAUSE.multipliedBy(2)) < 0)
+        .map(Delivery::node);
   }
 
   private void publish() {
@@ -222,7 +229,7 @@ public final class Pipelines implements Activity {
 
         @Override
         public void onSent(Broker.Message message) {
-          readers.put(message.topic(), node);
+          deliveries.put(message.topic(), new Delivery(node, world.now()));
           Objects.requireNonNull(trails.get(message)).onSent(connection, world.now());
         }
       };

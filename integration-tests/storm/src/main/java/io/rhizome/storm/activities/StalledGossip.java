@@ -15,9 +15,10 @@ import java.util.function.Supplier;
 
 /**
  * Stops only the gossip thread of a pipeline's owner. Its peers declare it dead, but still get its
- * claims, so none of them may take the broker's session. No other fault begins meanwhile.
+ * claims, so none of them may take the broker's session.
  *
- * @param reader gives the node to which the broker sent the pipeline's latest message
+ * @param reader gives the node to which the broker sent the pipeline's latest message, if that is
+ *     recent
  */
 record StalledGossip(Supplier<Optional<MeshNode>> reader) implements Fault {
   /** Covers gossip's suspicion, and then the lease of the owner's last claim. */
@@ -34,26 +35,28 @@ record StalledGossip(Supplier<Optional<MeshNode>> reader) implements Fault {
         || !stage.outagesSince(start).isEmpty()) {
       return Optional.empty();
     }
+    // The owner cannot learn of a node that joins meanwhile, so that node gets no claims.
+    List<MeshNode> site = stage.at(owner.site());
     VirtualProcess process = owner.program().process();
     process.freezeThreads("rhizome-gossip");
     Outage stall = new Outage("gossip", "the gossip of " + owner + " stalls", process::thaw);
     stage.record(stall.stops(List.of(owner)));
-    boolean moved = world.await(STALL, () -> !reader.get().equals(Optional.of(owner)));
+    boolean moved = world.await(STALL, () -> !reader.get().orElse(owner).equals(owner));
     if (stage.outagesSince(start).equals(List.of(stall)) && stage.members().contains(owner)) {
-      if (moved) {
+      if (moved && site.contains(reader.get().orElseThrow())) {
         world.violation(
             "a pipeline stays with an owner that claims it",
             reader.get().orElseThrow() + " took it from " + owner);
-      } else if (isHeldForDead(stage)) {
-        world.reached("an owner that gossip holds for dead keeps its pipeline");
+      } else if (!moved && stage.isStormy() && allMissAMember(stage)) {
+        world.reached("an owner that gossip has declared dead keeps its pipeline");
       }
     }
     stall.end(world);
     return Optional.empty();
   }
 
-  private static boolean isHeldForDead(Stage stage) {
+  private static boolean allMissAMember(Stage stage) {
     return stage.running().stream()
-        .allMatch(peer -> Members.countAlive(stage, peer) < stage.members().size());
+        .allMatch(peer -> Members.countAlive(stage, peer) == stage.members().size() - 1);
   }
 }

@@ -57,6 +57,7 @@ final class LostDetour implements Fault {
     CompletableFuture<Inference> answer = new CompletableFuture<>();
     var asking = world.spawn("detour", () -> answer.complete(ask(stage, entry)));
     Optional<MeshNode> relay = awaitRelay(stage, entry, holder);
+    onPathLog = line -> {};
     world.pass(MOVE_TIME);
     cut.end(world);
     if (answer.isDone() || relay.filter(stage.untouched()::contains).isEmpty()) {
