@@ -17,12 +17,24 @@ import io.rhizome.v1.ReportAnswer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Passes a part of a query to this node's history, or to a peer's. */
 record ReportHolders(
-    ReportingNode self, RollupDriver driver, LiveReports live, PeerCalls peers, NodeRuntime runtime)
-    implements ReportReader.Holders {
+    ReportingNode self,
+    RollupDriver driver,
+    LiveReports live,
+    PeerCalls peers,
+    NodeRuntime runtime) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Covers a new circuit over a satellite. A node that is cut off then says what it knows. */
+  static final Duration LIVE_LIMIT = Duration.ofSeconds(12);
+
+  /** Lets an answer cross a thin link, and ends before a command gives up after a minute. */
+  static final Duration HISTORY_LIMIT = Duration.ofSeconds(50);
 
   /** Leaves a site's owner the time to wait for its nodes. */
   private static final Duration SLOW = Duration.ofSeconds(3);
@@ -32,55 +44,73 @@ record ReportHolders(
 
   private static final int MAX_ANSWER_BYTES = 32 << 20;
 
-  @Override
-  public CompletableFuture<ReportAnswer> reports(NodeId holder, HistoryQuery query) {
-    long minutes =
-        Math.min(query.getToMinute() - query.getFromMinute(), Minutes.KEPT) * query.getSitesCount();
-    Duration timeout = TIMEOUT.plusSeconds(minutes / MINUTES_PER_SECOND);
-    if (!holder.equals(self.id())) {
-      return peers.call(holder, RollupServiceGrpc.getReadReportsMethod(), query, options(timeout));
-    }
+  CompletableFuture<ReportAnswer> ownReports(HistoryQuery query) {
     CompletableFuture<ReportAnswer> answer =
         query.getLive() && query.getSitesList().contains(self.site())
             ? live.recentMinutes().thenCompose(recent -> driver.read(query, recent))
             : driver.read(query, Map.of());
-    return runtime.orTimeout(answer, timeout);
+    return runtime.orTimeout(answer, TIMEOUT.plus(readingTime(query)));
   }
 
-  @Override
-  public CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query) {
-    return holder.equals(self.id())
-        ? runtime.orTimeout(driver.read(query), TIMEOUT)
-        : peers.call(holder, RollupServiceGrpc.getReadEventsMethod(), query, options(TIMEOUT));
+  CompletableFuture<EventAnswer> ownEvents(EventQuery query) {
+    return runtime.orTimeout(driver.read(query), TIMEOUT);
   }
 
-  @Override
-  public CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call) {
-    return runtime.completeOnTimeout(call.copy(), null, SLOW);
-  }
-
-  /** Returns holders whose answers to one query must all come within a time from now. */
-  ReportReader.Holders within(Duration limit) {
-    long endNanos = runtime.nanos() + limit.toNanos();
+  /**
+   * Returns the holders for a query that starts now. A call's time-out does not run while its link
+   * is busy, so the query as a whole has a limit too.
+   */
+  ReportReader.Holders forQuery() {
+    long startNanos = runtime.nanos();
     return new ReportReader.Holders() {
       @Override
       public CompletableFuture<ReportAnswer> reports(NodeId holder, HistoryQuery query) {
-        CompletableFuture<ReportAnswer> answer = ReportHolders.this.reports(holder, query);
-        return holder.equals(self.id())
-            ? answer
-            : runtime.orTimeout(answer, Duration.ofNanos(Math.max(0, endNanos - runtime.nanos())));
+        if (holder.equals(self.id())) {
+          return ownReports(query);
+        }
+        Duration reading = readingTime(query);
+        CallOptions options = options(TIMEOUT.plus(reading));
+        return callWithin(
+            startNanos,
+            query.getLive() ? LIVE_LIMIT : HISTORY_LIMIT.plus(reading),
+            () -> peers.call(holder, RollupServiceGrpc.getReadReportsMethod(), query, options));
       }
 
       @Override
       public CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query) {
-        return ReportHolders.this.events(holder, query);
+        if (holder.equals(self.id())) {
+          return ownEvents(query);
+        }
+        CallOptions options = options(TIMEOUT);
+        return callWithin(
+            startNanos,
+            HISTORY_LIMIT,
+            () -> peers.call(holder, RollupServiceGrpc.getReadEventsMethod(), query, options));
       }
 
       @Override
       public CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call) {
-        return ReportHolders.this.whenDoneOrSlow(call);
+        return runtime.completeOnTimeout(call.copy(), null, SLOW);
       }
     };
+  }
+
+  /** Starts a call if time is left, and cancels it at the limit. */
+  private <T> CompletableFuture<T> callWithin(
+      long startNanos, Duration limit, Supplier<CompletableFuture<T>> call) {
+    long leftNanos = limit.toNanos() - (runtime.nanos() - startNanos);
+    if (leftNanos <= 0) {
+      return CompletableFuture.failedFuture(new TimeoutException());
+    }
+    return runtime.orTimeout(
+        PeerCalls.convert(call.get(), answer -> answer, UnaryOperator.identity()),
+        Duration.ofNanos(leftNanos));
+  }
+
+  private static Duration readingTime(HistoryQuery query) {
+    long minutes =
+        Math.min(query.getToMinute() - query.getFromMinute(), Minutes.KEPT) * query.getSitesCount();
+    return Duration.ofSeconds(minutes / MINUTES_PER_SECOND);
   }
 
   private static CallOptions options(Duration timeout) {

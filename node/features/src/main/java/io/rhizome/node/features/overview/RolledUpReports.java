@@ -10,7 +10,6 @@ import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportAnswer;
 import io.rhizome.v1.ReportQuery;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -24,22 +23,18 @@ import java.util.function.Function;
  */
 record RolledUpReports(OwnerView view, ReportHolders holders, OwnMinutes own, Executor blocking)
     implements MeshReports {
-  /** Covers a new circuit over a satellite. A node that is cut off then says what it knows. */
-  private static final Duration LIVE_LIMIT = Duration.ofSeconds(12);
-
   @Override
   public CompletableFuture<ReportAnswer> read(ReportQuery query) {
-    return withReader(
-        query.getLive() ? holders.within(LIVE_LIMIT) : holders, reader -> reader.read(query));
+    return withReader(reader -> reader.read(query));
   }
 
   @Override
   public CompletableFuture<EventAnswer> events(EventQuery query) {
-    return withReader(holders, reader -> reader.events(query));
+    return withReader(reader -> reader.events(query));
   }
 
-  private <T> CompletableFuture<T> withReader(
-      ReportReader.Holders asked, Function<ReportReader, CompletableFuture<T>> read) {
+  private <T> CompletableFuture<T> withReader(Function<ReportReader, CompletableFuture<T>> read) {
+    ReportReader.Holders asked = holders.forQuery();
     return CompletableFuture.completedFuture(holders.self().id())
         .thenApply(
             self ->

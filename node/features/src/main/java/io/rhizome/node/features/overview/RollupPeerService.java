@@ -30,12 +30,12 @@ final class RollupPeerService extends RollupServiceGrpc.RollupServiceImplBase {
 
   @Override
   public void readReports(HistoryQuery query, StreamObserver<ReportAnswer> observer) {
-    ReportService.answer(local.reports(local.self().id(), query), observer);
+    ReportService.answer(local.ownReports(query), observer);
   }
 
   @Override
   public void readEvents(EventQuery query, StreamObserver<EventAnswer> observer) {
-    ReportService.answer(local.events(local.self().id(), query), observer);
+    ReportService.answer(local.ownEvents(query), observer);
   }
 
   @Override
