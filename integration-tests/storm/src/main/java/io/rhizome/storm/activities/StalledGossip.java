@@ -42,7 +42,7 @@ record StalledGossip(Supplier<Optional<MeshNode>> reader) implements Fault {
     Outage stall = new Outage("gossip", "the gossip of " + owner + " stalls", process::thaw);
     stage.record(stall.stops(List.of(owner)));
     boolean moved = world.await(STALL, () -> !reader.get().orElse(owner).equals(owner));
-    if (stage.outagesSince(start).equals(List.of(stall)) && stage.members().contains(owner)) {
+    if (stage.outagesSince(start).equals(List.of(stall)) && stage.members().containsAll(site)) {
       if (moved && site.contains(reader.get().orElseThrow())) {
         world.violation(
             "a pipeline stays with an owner that claims it",
