@@ -24,6 +24,11 @@ public final class Views implements Activity {
   /** A view may ask three holders of reports in turn, and waits 5 s for each. */
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
+  /** These views wait up to 50 s for history that crosses a thin link. */
+  private static final Set<String> PATIENT_VIEWS = Set.of("reports", "events", "mesh events");
+
+  private static final Duration THIN_LIMIT = Duration.ofSeconds(60);
+
   /** A command makes a TLS handshake, which costs a storm much more than a REST call. */
   private static final int CALLS_PER_COMMAND = 8;
 
@@ -60,29 +65,37 @@ public final class Views implements Activity {
 
   private void ask(MeshNode node) {
     Duration start = world.now();
-    Optional<String> failure =
-        random.nextInt(CALLS_PER_COMMAND) == 0 ? runCommand(node) : get(node);
+    boolean isCommand = random.nextInt(CALLS_PER_COMMAND) == 0;
+    String view = Stage.pick(isCommand ? COMMANDS : PATHS, random).orElseThrow();
+    // `status --mesh` reads several views.
+    Duration usual = isCommand ? LIMIT.multipliedBy(2) : LIMIT;
+    Duration limit = PATIENT_VIEWS.contains(view) ? THIN_LIMIT : usual;
+    Optional<String> failure = isCommand ? runCommand(node, view, limit) : get(node, view, limit);
+    Duration took = world.now().minus(start);
+    if (failure.isEmpty() && took.compareTo(usual) > 0) {
+      if (stage.outagesSince(start).stream().anyMatch(outage -> outage.kind().equals("thin"))) {
+        world.reached("a view waits for a thin link");
+      } else {
+        failure = Optional.of(view + " took " + took.toSeconds() + " s");
+      }
+    }
     // The grace time after a restart is no excuse, because the node has said that it is ready.
     if (failure.isPresent() && stage.wasReachable(node, node, start.plus(Stage.GRACE))) {
       world.violation(PROMISE, node + ": " + failure.get());
     }
   }
 
-  private Optional<String> runCommand(MeshNode node) {
-    String line = Stage.pick(COMMANDS, random).orElseThrow();
-    // `status --mesh` reads several views.
-    Program command =
-        stage.mesh().startCommand(node, line.split(" ", -1)).await(LIMIT.multipliedBy(2));
+  private Optional<String> runCommand(MeshNode node, String line, Duration limit) {
+    Program command = stage.mesh().startCommand(node, line.split(" ", -1)).await(limit);
     return command.succeeded() ? Optional.empty() : Optional.of(command.toString());
   }
 
-  private Optional<String> get(MeshNode node) {
+  private Optional<String> get(MeshNode node, String path, Duration limit) {
     Mesh mesh = stage.mesh();
-    String path = Stage.pick(PATHS, random).orElseThrow();
     boolean ofModel = path.endsWith("model=");
     String query = ofModel ? path + Stage.pick(models, random).orElseThrow() : path;
     Http.Answer answer =
-        mesh.http().get(mesh.url(node, "/admin/v1/" + query), mesh.key("viewer"), LIMIT);
+        mesh.http().get(mesh.url(node, "/admin/v1/" + query), mesh.key("viewer"), limit);
     if (answer.status() == 200 && path.equals("mesh")) {
       for (JsonNode held : answer.json().path("nodes").findValues("models")) {
         models.addAll(held.findValuesAsText("name"));
