@@ -9,11 +9,9 @@ import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.wan.WanBed;
-import io.rhizome.simulator.experiment.SimulatedFleet;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,10 +42,6 @@ public final class FleetBench extends RowBenchmark {
     return scale.of(32, 4);
   }
 
-  private int simulatedShips() {
-    return scale.of(2_000, 200);
-  }
-
   private Duration window() {
     return scale.seconds(720, 180);
   }
@@ -62,25 +56,17 @@ public final class FleetBench extends RowBenchmark {
           its connections to the office's mesh ports. Each reading is that of the worst ship, but the
           bytes of each kind, which the nodes count, are means. Both fleets run at the same time.
         virtual: %d ships of whole nodes in virtual time, as `deploy/storm --ships` plays them.
-        simulated: the gossip alone of %d and %d ships. sim_err compares the former with the gossip
-          bytes that the ships of the row many count.
         growth is the highest ratio of many to few among traffic, heap and disk writes. return_growth is
         that ratio for the bytes of a ship that comes and goes.
         """
-        .formatted(
-            FEW_SHIPS,
-            manyShips(),
-            window().toSeconds(),
-            virtualShips(),
-            manyShips(),
-            simulatedShips())
+        .formatted(FEW_SHIPS, manyShips(), window().toSeconds(), virtualShips())
         .lines()
         .toList();
   }
 
   @Override
   public List<String> rows() {
-    return List.of("few", "many", "virtual", "simulated");
+    return List.of("few", "many", "virtual");
   }
 
   @Override
@@ -89,9 +75,6 @@ public final class FleetBench extends RowBenchmark {
     runRealRows(checkout, Stream.of("many", "few").filter(rows::contains).toList(), findings);
     if (rows.contains("virtual")) {
       report("virtual", playVirtually(checkout), findings);
-    }
-    if (rows.contains("simulated")) {
-      report("simulated", simulate().values(), findings);
     }
   }
 
@@ -150,27 +133,6 @@ public final class FleetBench extends RowBenchmark {
     return readings;
   }
 
-  private Readings simulate() {
-    DoubleSummaryStatistics like = simulate(manyShips());
-    DoubleSummaryStatistics large = simulate(simulatedShips());
-    return new Readings()
-        .with("gossip_bytes_per_s", like.getAverage())
-        .with("large_gossip_bytes_per_s", large.getAverage())
-        .with("worst_large_gossip_bytes_per_s", large.getMax())
-        .with("gossip_growth", large.getAverage() / like.getAverage());
-  }
-
-  private DoubleSummaryStatistics simulate(int ships) {
-    SimulatedFleet fleet = new SimulatedFleet(scale.seed(), true);
-    fleet.addShips(ships);
-    fleet.simulation().run(Duration.ofMinutes(2));
-    if (fleet.shipsInContact() < ships) {
-      throw new IllegalStateException(
-          "only " + fleet.shipsInContact() + " of " + ships + " ships have joined");
-    }
-    return fleet.bytesPerSecondWhileOthersComeAndGo();
-  }
-
   @Override
   public List<Figure> closingFigures(Findings findings) {
     double growth =
@@ -178,11 +140,6 @@ public final class FleetBench extends RowBenchmark {
             .mapToDouble(cost -> findings.value("many." + cost) / findings.value("few." + cost))
             .max()
             .orElseThrow();
-    double error =
-        Math.abs(
-            findings.value("simulated.gossip_bytes_per_s")
-                    / findings.value("many.gossip_bytes_per_s")
-                - 1);
     return List.of(
         findings.atMost(
             "idle_gb_month", 1, "few.gb_month", "many.gb_month", "virtual.idle_gb_month"),
@@ -193,8 +150,7 @@ public final class FleetBench extends RowBenchmark {
         findings.none("onboard_failed", "virtual.onboard_failed"),
         findings.atMost("revoke_s", 10, "virtual.revoke_s"),
         findings.atMost("status_s", 2, "virtual.status_s"),
-        findings.atMost("copies", 1.1, "virtual.copies"),
-        ofRows(findings, Figure.reported("sim_err", error), "many", "simulated"));
+        findings.atMost("copies", 1.1, "virtual.copies"));
   }
 
   private static Figure ofRows(Findings findings, Figure figure, String... rows) {
@@ -206,8 +162,6 @@ public final class FleetBench extends RowBenchmark {
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     double returnGrowth = findings.value("many.return_kb") / findings.value("few.return_kb");
-    return List.of(
-        findings.reported("sim_growth", "simulated.gossip_growth"),
-        ofRows(findings, Figure.reported("return_growth", returnGrowth), "few", "many"));
+    return List.of(ofRows(findings, Figure.reported("return_growth", returnGrowth), "few", "many"));
   }
 }

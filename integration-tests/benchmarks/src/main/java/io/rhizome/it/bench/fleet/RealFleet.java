@@ -230,7 +230,6 @@ final class RealFleet {
                   .count());
     }
     Readings readings = new Readings();
-    // The kinds are means, as is the simulator's figure with which that of gossip is compared.
     found.forEach(
         (name, values) ->
             readings.with(

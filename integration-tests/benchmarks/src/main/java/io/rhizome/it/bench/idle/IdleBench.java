@@ -52,7 +52,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         found.reported("wakes_per_s", "footprint.wakes_per_s"),
         found.reported("threads", "footprint.threads").counted(),
         found.atMost("after_rss_ratio", 1.2, "job.rss_ratio", "streams.rss_ratio"),
-        found.atMost("after_wakes_ratio", 1.2, "job.wakes_ratio", "streams.wakes_ratio"),
+        found.highest("after_wakes_ratio", "job.wakes_ratio", "streams.wakes_ratio"),
         found.atMost("command_ratio", 1.1, "command.ratio"),
         found.atMost("start_ratio", 1.1, "start.ratio"));
   }

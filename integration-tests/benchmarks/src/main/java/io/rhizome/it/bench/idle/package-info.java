@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The benchmark {@code idle}: the cost of a node without work, beside release 0.3.
+ * The benchmark {@code idle}: the cost of a node without work, beside the last release.
  *
  * <p>Start reading at {@link io.rhizome.it.bench.idle.IdleBench}.
  */

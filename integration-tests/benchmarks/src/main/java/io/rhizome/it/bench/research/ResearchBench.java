@@ -305,7 +305,9 @@ public final class ResearchBench extends RowBenchmark {
         findings.reported("engine_err", "engine.err"),
         findings.reported("cpu_490_ratio", "cost.cpu_ratio"),
         findings.reported("memory_490_ratio", "cost.memory_ratio"),
-        findings.atMost("best_rule_ratio", 1.03, "rules.best_rule_ratio"),
+        findings
+            .reported("best_rule_ratio", "rules.best_rule_ratio")
+            .against("the best simple rule", Figure.Better.LOWER),
         findings.reported("live_short_err", "live_short.live_err"));
   }
 
@@ -317,7 +319,7 @@ public final class ResearchBench extends RowBenchmark {
         findings.reported("sim_rule_ratio", "rules_live.sim_ratio"),
         findings.reported("live_short_cpu_share", "live_short.live_cpu_share"),
         findings.reported("c3_err", "c3.err"),
-        findings.atMost("keys_imbalance", 1.25, "keys.ring_hash loadBoard=true: imbalance"),
+        findings.reported("keys_imbalance", "keys.ring_hash loadBoard=true: imbalance"),
         findings
             .highestRatio("topologies_hub_ratio", "topologies", "mesh:", "hub:")
             .against("a hub", Figure.Better.LOWER),

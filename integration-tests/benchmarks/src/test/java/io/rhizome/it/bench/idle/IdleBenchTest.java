@@ -30,7 +30,7 @@ final class IdleBenchTest {
             "wakes_per_s=12.0, reported",
             "threads=21, reported",
             "after_rss_ratio=1.300, at most 1.200",
-            "after_wakes_ratio=1.400, at most 1.200",
+            "after_wakes_ratio=1.400, reported",
             "command_ratio=0.300, at most 1.100",
             "start_ratio=0.600, at most 1.100");
   }

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * The gossip of a head office of three nodes, and of ships with one node and twenty models each.
  * The ships are leaves behind satellite links. Not thread-safe.
  */
-public final class SimulatedFleet {
+final class SimulatedFleet {
   private static final String OFFICE = "hq";
   private static final int OFFICE_NODES = 3;
   private static final int MODELS = 20;
@@ -42,7 +42,7 @@ public final class SimulatedFleet {
   private final List<Endpoint> seeds = new ArrayList<>();
 
   /** Starts the head office. */
-  public SimulatedFleet(long seed, boolean behindNats) {
+  SimulatedFleet(long seed, boolean behindNats) {
     this.behindNats = behindNats;
     simulation = new Simulation(seed, GossipConfig.defaults());
     simulation.withoutTrace();
@@ -53,24 +53,24 @@ public final class SimulatedFleet {
     startOffice();
   }
 
-  public Simulation simulation() {
+  Simulation simulation() {
     return simulation;
   }
 
   /** Starts the nodes of the head office, or restarts them. */
-  public void startOffice() {
+  void startOffice() {
     for (int i = 0; i < OFFICE_NODES; i++) {
       start(OFFICE + i, OFFICE, List.of())
           .keepStreamsOf(node -> behindNats && !OFFICE.equals(sites.get(node)));
     }
   }
 
-  public List<SimNode> office() {
+  List<SimNode> office() {
     return seeds.stream().map(seed -> simulation.node(seed.host()).orElseThrow()).toList();
   }
 
   /** Starts more ships, ten in a second. */
-  public void addShips(int count) {
+  void addShips(int count) {
     for (int i = 0; i < count; i++) {
       SimUplink uplink = new SimUplink();
       uplink.delay(SATELLITE_DELAY);
@@ -84,21 +84,21 @@ public final class SimulatedFleet {
   }
 
   /** Starts or restarts the node of a ship, with further seeds. */
-  public void startShip(int number, List<Endpoint> moreSeeds) {
+  void startShip(int number, List<Endpoint> moreSeeds) {
     start("ship" + number, "ship" + number, moreSeeds)
         .adviseRelays(new RelayAdvice(behindNats, new TreeSet<>()));
   }
 
-  public SimNode ship(int number) {
+  SimNode ship(int number) {
     return simulation.node("ship" + number).orElseThrow();
   }
 
-  public SimUplink uplink(int number) {
+  SimUplink uplink(int number) {
     return uplinks.get(number);
   }
 
   /** The number of ships that every node of the office sees alive, and that see all of them so. */
-  public int shipsInContact() {
+  int shipsInContact() {
     List<SimNode> office = office();
     return (int)
         IntStream.range(0, uplinks.size())
@@ -119,7 +119,7 @@ public final class SimulatedFleet {
    * Lets every fourth ship lose its link for two minutes and return, four times in twelve minutes.
    * Returns the mean bytes per second on the uplink of each ship that stayed.
    */
-  public DoubleSummaryStatistics bytesPerSecondWhileOthersComeAndGo() {
+  DoubleSummaryStatistics bytesPerSecondWhileOthersComeAndGo() {
     long[] before = uplinks.stream().mapToLong(SimUplink::bytes).toArray();
     long startNanos = simulation.nowNanos();
     for (int round = 0; round < 4; round++) {
