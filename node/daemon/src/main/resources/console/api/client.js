@@ -62,6 +62,9 @@ export async function sendAs({ operator, key }, path, options = {}) {
 }
 
 /** Calls an admin route whose proof covers only its path, as the operator or else as a viewer. */
-export async function read(path, { query = undefined, json = undefined, keys = currentKeys() } = {}) {
-  return (await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json })).json();
+export async function read(
+  path,
+  { query = undefined, json = undefined, signal = undefined, keys = currentKeys() } = {},
+) {
+  return (await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json, signal })).json();
 }

@@ -8,12 +8,17 @@ import { MINUTE_MILLIS } from "./series.js";
 const MAX_STEPS = 150;
 const MAX_EVENTS = 2000;
 
+/** The node waits 50 s for history that crosses a thin link, and then answers with what it has. */
+const TIMEOUT_MILLIS = 60_000;
+
+const readPatiently = (path, query) => read(path, { query, signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
+
 export const readEvents = (scope, kind) =>
-  read("admin/v1/events", { query: { ...scopeQuery(scope), kind, limit: MAX_EVENTS } });
+  readPatiently("admin/v1/events", { ...scopeQuery(scope), kind, limit: MAX_EVENTS });
 
 function readSteps(query) {
   const minutes = ((query.to_millis || Date.now()) - query.from_millis) / MINUTE_MILLIS;
-  return read("admin/v1/reports", { query: { ...query, by_site: true, step_minutes: Math.ceil(minutes / MAX_STEPS) } });
+  return readPatiently("admin/v1/reports", { ...query, by_site: true, step_minutes: Math.ceil(minutes / MAX_STEPS) });
 }
 
 /** Narrows the span of a mesh that is younger than it, whose graphs would otherwise be a few points at the edge. */
