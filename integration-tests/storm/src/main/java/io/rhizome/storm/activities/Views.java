@@ -24,7 +24,7 @@ public final class Views implements Activity {
   /** A view may ask three holders of reports in turn, and waits 5 s for each. */
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
-  /** These views wait up to 50 s for history that crosses a thin link. */
+  /** The views of history, which wait up to 50 s for an answer across a thin link. */
   private static final Set<String> PATIENT_VIEWS = Set.of("reports", "events", "mesh events");
 
   private static final Duration THIN_LIMIT = Duration.ofSeconds(60);
