@@ -35,7 +35,8 @@ jobs:
     container:
       image: debian:12
       # The tests make network namespaces and loop devices, and start a Docker whose data cannot be on an overlay.
-      options: --privileged --init --volume /tmp
+      # They also make control groups, which have no controllers in a container's own namespace.
+      options: --privileged --init --volume /tmp --cgroupns host
     env:
       # Hides the runner's Docker, whose containers see neither the files nor the loopback of this one.
       DOCKER_HOST: unix:///nonexistent
