@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.ignite;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.cluster.Cluster;
 import io.rhizome.node.jobs.cluster.ClusterStatus;
 import io.rhizome.node.jobs.cluster.SiteNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.IgniteCheckedException;
@@ -20,11 +23,16 @@ import org.apache.ignite.cluster.BaselineNode;
 import org.apache.ignite.cluster.ClusterNode;
 import org.apache.ignite.cluster.ClusterState;
 import org.apache.ignite.events.EventType;
+import org.apache.ignite.internal.GridKernalContext;
 import org.apache.ignite.internal.IgniteEx;
+import org.apache.ignite.internal.processors.cache.ExchangeActions;
 import org.jspecify.annotations.Nullable;
 
 /** A running Ignite node. Not thread-safe, except for {@link #failure}. */
 public final class IgniteMember implements Cluster {
+  /** A deactivation may never end in a cluster that has fallen apart. */
+  private static final Duration DEACTIVATION_LIMIT = Duration.ofSeconds(20);
+
   private final Ignite ignite;
   private final Faults faults = new Faults();
 
@@ -147,6 +155,29 @@ public final class IgniteMember implements Cluster {
 
   @Override
   public void close() {
+    awaitDeactivation();
     Ignition.stop(ignite.name(), true);
+  }
+
+  /**
+   * Ignite reports a cluster as inactive before its oldest member has cleared its pages. A stop
+   * would interrupt the wait for that, and free the memory that is being cleared, which crashes the
+   * JVM.
+   */
+  private void awaitDeactivation() {
+    GridKernalContext context = ((IgniteEx) ignite).context();
+    if (context.isStopping()) {
+      return;
+    }
+    for (var exchange : context.cache().context().exchange().exchangeFutures()) {
+      ExchangeActions actions = exchange.exchangeActions();
+      if (actions != null && actions.deactivate()) {
+        CountDownLatch ended = new CountDownLatch(1);
+        exchange.listen(ended::countDown);
+        if (!Uninterruptibles.awaitUninterruptibly(ended, DEACTIVATION_LIMIT)) {
+          return;
+        }
+      }
+    }
   }
 }
