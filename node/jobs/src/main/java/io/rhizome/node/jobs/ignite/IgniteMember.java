@@ -27,10 +27,17 @@ import org.apache.ignite.internal.GridKernalContext;
 import org.apache.ignite.internal.IgniteEx;
 import org.apache.ignite.internal.processors.cache.ExchangeActions;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A running Ignite node. Not thread-safe, except for {@link #failure}. */
 public final class IgniteMember implements Cluster {
-  /** A deactivation may never end in a cluster that has fallen apart. */
+  private static final Logger log = LoggerFactory.getLogger(IgniteMember.class);
+
+  /**
+   * A deactivation may never end in a cluster that has fallen apart. The limit leaves a slow disk
+   * time for its last checkpoint. A node that shuts down may halt sooner.
+   */
   private static final Duration DEACTIVATION_LIMIT = Duration.ofSeconds(20);
 
   private final Ignite ignite;
@@ -161,8 +168,8 @@ public final class IgniteMember implements Cluster {
 
   /**
    * Ignite reports a cluster as inactive before its oldest member has cleared its pages. A stop
-   * would interrupt the wait for that, and free the memory that is being cleared, which crashes the
-   * JVM.
+   * interrupts Ignite's wait for the clearing threads. Ignite then frees their memory, and the JVM
+   * crashes.
    */
   private void awaitDeactivation() {
     GridKernalContext context = ((IgniteEx) ignite).context();
@@ -175,6 +182,7 @@ public final class IgniteMember implements Cluster {
         CountDownLatch ended = new CountDownLatch(1);
         exchange.listen(ended::countDown);
         if (!Uninterruptibles.awaitUninterruptibly(ended, DEACTIVATION_LIMIT)) {
+          log.warn("jobs: the store stops, although its site has not finished closing it");
           return;
         }
       }

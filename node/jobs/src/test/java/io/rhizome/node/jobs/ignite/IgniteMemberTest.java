@@ -17,9 +17,11 @@ import org.apache.ignite.internal.GridKernalContext;
 import org.apache.ignite.internal.IgniteEx;
 import org.apache.ignite.internal.processors.cache.distributed.dht.preloader.GridDhtPartitionsExchangeFuture;
 import org.apache.ignite.internal.processors.cache.distributed.dht.preloader.PartitionsExchangeAware;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class IgniteMemberTest {
   private static final String NAME = "oldest";
   private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -60,13 +62,13 @@ final class IgniteMemberTest {
       assertThat(context.isStopping()).isFalse();
 
       pause.released.complete(null);
-      closing.join();
+      closing.join(LIMIT.toMillis());
       assertThat(context.isStopping()).isTrue();
     } finally {
       pause.released.complete(null);
-      closing.join();
+      closing.join(LIMIT.toMillis());
       member.close();
-      deactivating.join();
+      deactivating.join(LIMIT.toMillis());
     }
   }
 
