@@ -417,6 +417,10 @@ final class AntiEntropy {
     }
 
     static Verdict of(Entry ours, Entry theirs) {
+      // A pull would bring the alive record of the later incarnation, which revives the member.
+      if (ours.status() == Status.DEAD && theirs.status() == Status.DEAD) {
+        return SAME;
+      }
       if (theirs.incarnation() != ours.incarnation()) {
         return theirs.incarnation() > ours.incarnation() ? NEWER_THERE : NEWER_HERE;
       }
@@ -430,8 +434,7 @@ final class AntiEntropy {
       if (severity != 0) {
         return severity > 0 ? SUSPECTED_THERE : NEWER_HERE;
       }
-      boolean same = theirs.recordsHash() == ours.recordsHash();
-      return same || ours.status() == Status.DEAD ? SAME : RECORDS_DIFFER;
+      return theirs.recordsHash() == ours.recordsHash() ? SAME : RECORDS_DIFFER;
     }
   }
 }

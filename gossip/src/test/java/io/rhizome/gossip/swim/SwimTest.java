@@ -384,6 +384,24 @@ class SwimTest {
   }
 
   @Test
+  void doesNotReviveAMemberThatDiedHereAndLaterDiedThereToo() {
+    meet(1);
+    run(60 * SECOND);
+    assertThat(status(1)).isEqualTo(Status.DEAD);
+    meet(2);
+    out.clear();
+    var dead = new Message.Digest.Entry(id(1).prefix(), one.incarnation() + 1, Status.DEAD, 0);
+    hear(2, new Message.Digest(true, 0, 0, List.of(dead)));
+    assertThat(out.to(2, Message.Pull.class)).isEmpty();
+
+    var back = new Message.Digest.Entry(id(1).prefix(), one.incarnation() + 2, Status.ALIVE, 0);
+    hear(2, new Message.Digest(true, 0, 0, List.of(back)));
+    assertThat(out.to(2, Message.Pull.class))
+        .extracting(Message.Pull::owner)
+        .containsExactly(id(1).prefix());
+  }
+
+  @Test
   void pullsTheRecordsOfAMemberSuspectedAtANewerIncarnation() {
     meet(1);
     out.clear();
