@@ -160,13 +160,18 @@ public final class DurableFiles {
     return FileChannel.open(file, EnumSet.of(CREATE_NEW, WRITE), attributes);
   }
 
-  /** Forces a complete file to disk and gives it its final name. */
-  public static void forceAndRename(Path written, Path target) throws IOException {
+  /** Forces a file's content to disk. */
+  public static void force(Path written) throws IOException {
     try (FileChannel channel = FileChannel.open(written, WRITE)) {
       channel.force(true);
     } catch (IOException e) {
       throw cannot("write", written, e);
     }
+  }
+
+  /** Forces a complete file to disk and gives it its final name. */
+  public static void forceAndRename(Path written, Path target) throws IOException {
+    force(written);
     publish(written, target);
   }
 

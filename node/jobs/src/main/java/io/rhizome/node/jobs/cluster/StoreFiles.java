@@ -105,6 +105,28 @@ final class StoreFiles {
     }
   }
 
+  /**
+   * Ignite does not force the files that name classes, and refuses to start if a loss of power has
+   * left one empty. No stored value has such a class, and Ignite writes the file again at its use.
+   */
+  void deleteEmptyClassNames() throws IOException {
+    for (Path file : list(ignite().resolve("db/marshaller"), "*")) {
+      if (Files.size(file) == 0) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  /** Forces the caches' settings. Ignite does not, but needs them to replay its log. */
+  void forceCacheSettings(String name) throws IOException {
+    for (Path cache : list(ignite().resolve("db").resolve(name), "cache*")) {
+      for (Path file : list(cache, "*cache_data.dat")) {
+        DurableFiles.force(file);
+        DurableFiles.forceDirectory(file);
+      }
+    }
+  }
+
   private Path summary() {
     return ignite().resolve("summary");
   }
@@ -199,11 +221,18 @@ final class StoreFiles {
   }
 
   private List<Path> startingWith(String prefix) throws IOException {
-    List<Path> found = new ArrayList<>();
-    try (var entries = Files.newDirectoryStream(directory, prefix + "*[0-9]")) {
-      entries.forEach(found::add);
-    }
+    List<Path> found = list(directory, prefix + "*[0-9]");
     found.sort(Comparator.comparingLong(StoreFiles::numberOf));
+    return found;
+  }
+
+  private static List<Path> list(Path folder, String glob) throws IOException {
+    List<Path> found = new ArrayList<>();
+    if (Files.isDirectory(folder)) {
+      try (var entries = Files.newDirectoryStream(folder, glob)) {
+        entries.forEach(found::add);
+      }
+    }
     return found;
   }
 }

@@ -203,6 +203,7 @@ final class StoreMember implements AutoCloseable {
     JobStore store = current.store();
     if (store == null && status.group().writes()) {
       store = now.store(() -> current.site());
+      files.forceCacheSettings(node.name());
       importPending = true;
       pauseNanos = PAUSE_NANOS.first();
       unreadable = 0;
@@ -272,7 +273,8 @@ final class StoreMember implements AutoCloseable {
     }
   }
 
-  private Cluster startAtCurrentHost(String name, boolean alone) {
+  private Cluster startAtCurrentHost(String name, boolean alone) throws IOException {
+    files.deleteEmptyClassNames();
     host = node.host().get();
     return starter.start(node.withName(name).withHost(host), files.ignite(), alone);
   }

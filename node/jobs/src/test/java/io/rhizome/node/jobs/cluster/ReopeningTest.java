@@ -14,7 +14,9 @@ import io.rhizome.node.jobs.SliceState;
 import java.io.ObjectInputFilter;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,31 @@ final class ReopeningTest extends IgniteSiteFixture {
     try (var files = Files.walk(directory, 2)) {
       assertThat(files).noneMatch(file -> file.toString().contains("ignite-"));
     }
+  }
+
+  @Test
+  void opensAfterALossOfPowerHasEmptiedTheFilesThatIgniteDoesNotForce() throws Exception {
+    TestSite site = site(Duration.ofSeconds(3));
+    finishJob(startThreeNodes(site), JOB);
+    site.rest();
+    try (var files = Files.walk(directory)) {
+      List<Path> unforced =
+          files
+              .filter(file -> file.toString().matches(".*(\\.classname0|cache_data\\.dat)"))
+              .toList();
+      assertThat(unforced).hasSize(3 * (2 + 4));
+      for (Path file : unforced) {
+        Files.write(file, new byte[0]);
+      }
+    }
+
+    site.use("a");
+
+    JobStore store = site.counting("a", "a", "b", "c");
+    assertThatIsFinished(store, JOB);
+    Job second = new Job(JOB.spec().withId(new JobId("night-2")), 20, 2_000);
+    finishJob(store, second);
+    assertThatIsFinished(store, second);
   }
 
   @Test
