@@ -46,6 +46,7 @@ sealed interface Event {
    *
    * @param values the value of each document that {@link Write}s change
    * @param ledTerm the epoch and term that the node led, or empty
+   * @param follows whether the node had no vote
    */
   record Read(
       String host,
@@ -53,7 +54,8 @@ sealed interface Event {
       long endMillis,
       long version,
       Map<String, Integer> values,
-      String ledTerm)
+      String ledTerm,
+      boolean follows)
       implements Event {}
 
   /** An error or a stack trace, at the time when it was found in a node's log. */

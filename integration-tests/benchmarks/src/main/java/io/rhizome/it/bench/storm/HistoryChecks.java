@@ -20,6 +20,9 @@ final class HistoryChecks {
   /** The time in which a write must reach a node, which includes a detour and an election. */
   private static final long SPREAD_MILLIS = 45_000;
 
+  /** A follower saves its policy once a second, and the write takes time too. */
+  private static final long UNSAVED_MILLIS = 2_000;
+
   /** A node that served a placed model this soon before and after a request held it in between. */
   private static final long HELD_MILLIS = 30_000;
 
@@ -151,13 +154,18 @@ final class HistoryChecks {
             other -> other.beginMillis() >= millis && other.endMillis() <= millis + HELD_MILLIS);
   }
 
-  /** A node whose disk failed may start again from an older copy, and then catches up. */
+  /**
+   * A node whose disk failed may start again from an older copy, and then catches up. A node
+   * without a vote may lack what it showed just before a crash.
+   */
   private void checkPolicyDoesNotGoBack(Event.Read read) {
     String host = read.host();
     LongPredicate binds =
         millis ->
             millis < read.beginMillis()
-                && !timeline.had(host, Impact.Effect.DISK, millis, read.endMillis());
+                && !timeline.had(host, Impact.Effect.DISK, millis, read.endMillis())
+                && !(read.follows()
+                    && timeline.had(host, Impact.Effect.DOWN, millis, millis + UNSAVED_MILLIS));
     reads.stream()
         .filter(earlier -> earlier.host().equals(host) && earlier.version() > read.version())
         .filter(earlier -> binds.test(earlier.endMillis()))

@@ -82,12 +82,13 @@ final class PolicyWork {
       }
     }
     JsonNode status = mesh.at(host).admin("policy/status");
+    String role = status.path("role").asText();
     String ledTerm =
-        status.path("role").asText().equals("LEADER")
-            ? status.required("epoch") + "/" + status.required("term")
-            : "";
+        role.equals("LEADER") ? status.required("epoch") + "/" + status.required("term") : "";
     long version = policy.required("version").asLong();
-    history.add(new Event.Read(host, beginMillis, endMillis, version, values, ledTerm));
+    history.add(
+        new Event.Read(
+            host, beginMillis, endMillis, version, values, ledTerm, role.equals("FOLLOWER")));
     return version;
   }
 

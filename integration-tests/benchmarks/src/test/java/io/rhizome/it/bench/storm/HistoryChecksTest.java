@@ -10,6 +10,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class HistoryChecksTest {
+  private static final String FOLLOWER = "d1";
   private static final String IN_REACH = "no request fails while a holder is in reach";
   private static final String ARRIVES = "policy arrives wherever it can";
 
@@ -42,7 +43,15 @@ final class HistoryChecksTest {
 
   private void read(long second, String host, int version, int value, String ledTerm) {
     long millis = second * 1000;
-    events.add(new Event.Read(host, millis, millis, version, Map.of("counter", value), ledTerm));
+    events.add(
+        new Event.Read(
+            host,
+            millis,
+            millis,
+            version,
+            Map.of("counter", value),
+            ledTerm,
+            host.equals(FOLLOWER)));
   }
 
   private void read(long second, String host, int version) {
@@ -163,6 +172,26 @@ final class HistoryChecksTest {
     read(25, "b1", 6);
     read(15, "c1", 7);
     read(25, "c1", 6);
+
+    assertThat(violated()).containsExactly("policy never goes back");
+  }
+
+  @Test
+  void aCrashMayUndoOnlyWhatAFollowerShowedJustBefore() {
+    fault(10, 20, Impact.on(Impact.Effect.DOWN, FOLLOWER));
+    read(9, FOLLOWER, 7);
+    read(25, FOLLOWER, 6);
+    assertThat(violated()).isEmpty();
+
+    read(7, FOLLOWER, 7);
+    assertThat(violated()).containsExactly("policy never goes back");
+  }
+
+  @Test
+  void aCrashUndoesNothingAtAVoter() {
+    fault(10, 20, Impact.on(Impact.Effect.DOWN, "b1"));
+    read(9, "b1", 7);
+    read(25, "b1", 6);
 
     assertThat(violated()).containsExactly("policy never goes back");
   }
