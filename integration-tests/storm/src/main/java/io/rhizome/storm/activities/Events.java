@@ -112,7 +112,7 @@ public final class Events implements Activity {
           all.stream().filter(other -> !other.equals(absence) && other.overlaps(from, to)).toList();
       if (absence.kind().equals("process")
           && absence.isDown(node)
-          && absence.overlaps(to, to)
+          && !absence.wasEnding(to)
           && stage.members().contains(node)
           && others.stream().noneMatch(other -> other.isDown(node))
           && founders.stream()

@@ -184,6 +184,13 @@ public final class Pipelines implements Activity {
                 world.violation("a session is reported lost only if it was", events.toString()));
   }
 
+  /** Returns whether the broker may be reading what was sent to it while it was silent. */
+  private boolean readsBacklog() {
+    Duration since = world.now().minusSeconds(1);
+    return stage.outagesSince(since).stream()
+        .anyMatch(outage -> outage.kind().equals("broker") && outage.overlaps(since, world.now()));
+  }
+
   private final class BrokerObserver implements Broker.Observer {
     @Override
     public void onAccepted(Broker.Message message) {
@@ -222,7 +229,7 @@ public final class Pipelines implements Activity {
         @Override
         public void onHeard() {
           connection.onHeard(world.now());
-          if (stage.isDismissed(node)) {
+          if (stage.isDismissed(node) && !readsBacklog()) {
             world.violation("a revoked node stops working", node + " still calls the broker");
           }
         }

@@ -23,7 +23,7 @@ public final class Outage {
   private final Set<List<MeshNode>> withoutWay = new LinkedHashSet<>();
   private final List<String> subjects = new ArrayList<>();
   private Duration start = Duration.ZERO;
-  private boolean curing;
+  private @Nullable Duration cureStart;
   private @Nullable Duration end;
 
   /**
@@ -109,7 +109,12 @@ public final class Outage {
 
   /** Whether the cure has begun. The mesh may see the fault's end before the cure returns. */
   public boolean isEnding() {
-    return curing;
+    return cureStart != null;
+  }
+
+  /** Whether the cure had begun at a time. A node is back in gossip long before it is ready. */
+  public boolean wasEnding(Duration time) {
+    return cureStart != null && cureStart.compareTo(time) <= 0;
   }
 
   public boolean isOver() {
@@ -134,7 +139,7 @@ public final class Outage {
   /** Cures the fault. */
   public void end(World world) throws Exception {
     world.journal().note("FAULT ENDS: " + text);
-    curing = true;
+    cureStart = world.now();
     try {
       cure.run();
     } finally {
