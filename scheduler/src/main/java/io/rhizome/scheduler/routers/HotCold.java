@@ -9,6 +9,7 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Outcome;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.RouteDecision.Action;
@@ -44,7 +45,9 @@ import java.util.random.RandomGenerator;
  * {@value #MAX_ASKED} random holders whose report is older than 250 ms.
  *
  * <p>If this node is a holder with a free slot, a peer that is not {@linkplain NodeView#isMeasured
- * measured} cannot win.
+ * measured} cannot win. For a batch request, a peer must then save more than 10 ms. Such requests
+ * want throughput, and a hop costs both nodes processor time. Besides, one pause of this node can
+ * triple its estimate for a light model, which only further runs here correct.
  *
  * <p><b>Risk</b> is {@code service * min(pressure, 2)^2} and accounts for requests from other
  * senders. All nodes with a free slot report an empty queue, so the fastest would otherwise attract
@@ -66,6 +69,7 @@ import java.util.random.RandomGenerator;
 public final class HotCold implements Router {
   private static final String NAME = "hot_cold";
   private static final String UNMEASURED = "not measured yet";
+  private static final String SMALL_GAIN = "not worth a hop for a batch request";
   private static final double HOT_QUANTILE = 0.84;
   private static final double FULL = Math.nextDown(1.0);
   private static final int MIN_SHORTLIST = 2;
@@ -76,6 +80,8 @@ public final class HotCold implements Router {
   private static final double MAX_PRESSURE = 2;
 
   private static final long ASK_AGE_NANOS = 250_000_000L;
+
+  private static final long MIN_BATCH_GAIN_NANOS = 10_000_000L;
 
   private final double hotQuantile;
   private final PerModelState<ProbePool> pools = new PerModelState<>(ProbePool::new);
@@ -114,17 +120,20 @@ public final class HotCold implements Router {
       estimates[i] = shortlist.get(i).estimate(request.bytes());
     }
     double hot = hotAbove(shortlist);
-    // Start at a random index to break ties randomly.
     boolean freeHere = hasFreeSlot(shortlist, view.self());
-    int best =
-        best(shortlist, estimates, hot, random.nextInt(estimates.length), view.self(), freeHere);
+    long lead = freeHere && request.priority() == Priority.BATCH ? MIN_BATCH_GAIN_NANOS : 0;
+    // Start at a random index to break ties randomly.
+    int from = random.nextInt(estimates.length);
+    int best = best(shortlist, estimates, hot, from, view.self(), freeHere, lead);
     long bestNanos = estimates[best].totalNanos();
     List<Considered> others = new ArrayList<>(estimates.length);
     for (int i = 0; i < estimates.length; i++) {
       if (i != best) {
         NodeView node = shortlist.get(i);
         boolean sooner = estimates[i].totalNanos() < bestNanos;
-        String verdict = node.load().pressure() > hot ? "hot" : sooner ? "busier" : "slower";
+        String ifSooner =
+            lead > 0 && shortlist.get(best).id().equals(view.self()) ? SMALL_GAIN : "busier";
+        String verdict = node.load().pressure() > hot ? "hot" : sooner ? ifSooner : "slower";
         boolean passedOver = freeHere && isUnmeasuredPeer(node, view.self());
         others.add(new Considered(node.id(), estimates[i], passedOver ? UNMEASURED : verdict));
       }
@@ -157,13 +166,17 @@ public final class HotCold implements Router {
       double hot,
       int from,
       NodeId self,
-      boolean freeHere) {
+      boolean freeHere,
+      long leadNanos) {
     int best = -1;
     double least = 0;
     for (int step = 0; step < estimates.length; step++) {
       int i = from + step < estimates.length ? from + step : from + step - estimates.length;
       NodeView node = shortlist.get(i);
-      double nanos = (double) estimates[i].totalNanos() + riskNanos(node.load());
+      double nanos =
+          (double) estimates[i].totalNanos()
+              + riskNanos(node.load())
+              - (node.id().equals(self) ? leadNanos : 0);
       boolean wins = best < 0 || nanos < least || (nanos == least && node.id().equals(self));
       if (wins && node.load().pressure() <= hot && !(freeHere && isUnmeasuredPeer(node, self))) {
         best = i;

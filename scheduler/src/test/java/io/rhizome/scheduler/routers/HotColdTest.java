@@ -16,6 +16,7 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Outcome;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.RouteDecision.Considered;
 import io.rhizome.scheduler.Router;
@@ -119,6 +120,28 @@ class HotColdTest {
         new Views().holder(1, MILLI, 0, 1).holder(at(bare(0), 0, new Load(0, 4, 0, 20 * MILLI)), 1);
 
     assertThat(Draws.counts(router, views.from(0), 20)).containsOnlyKeys(1);
+  }
+
+  @Test
+  void aBatchRequestLeavesAFreeSlotHereOnlyForAClearGain() {
+    Load paused = new Load(1, 4, 0, 4 * MILLI);
+
+    assertThat(Draws.number(decideBesideAFastPeer(paused, Priority.STANDARD))).isEqualTo(1);
+    assertThat(decideBesideAFastPeer(paused, Priority.BATCH).considered())
+        .extracting(Considered::verdict)
+        .containsExactly("chosen", "not worth a hop for a batch request");
+    assertThat(Draws.number(decideBesideAFastPeer(paused, Priority.BATCH))).isEqualTo(0);
+    for (Load here : List.of(new Load(4, 4, 0, 4 * MILLI), new Load(0, 4, 0, 13 * MILLI))) {
+      assertThat(Draws.number(decideBesideAFastPeer(here, Priority.BATCH))).isEqualTo(1);
+    }
+  }
+
+  private RouteDecision decideBesideAFastPeer(Load here, Priority priority) {
+    Views views =
+        new Views()
+            .holder(at(bare(1), MILLI, new Load(0, 4, 0, MILLI)), 1)
+            .holder(at(bare(0), 0, here), 1);
+    return router.route(Draws.REQUEST.withPriority(priority), views.from(0), random);
   }
 
   @Test
