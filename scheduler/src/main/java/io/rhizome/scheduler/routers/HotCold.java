@@ -45,9 +45,11 @@ import java.util.random.RandomGenerator;
  * {@value #MAX_ASKED} random holders whose report is older than 250 ms.
  *
  * <p>If this node is a holder with a free slot, a peer that is not {@linkplain NodeView#isMeasured
- * measured} cannot win. For a batch request, a peer must then save more than 10 ms. Such requests
- * want throughput, and a hop costs both nodes processor time. Besides, one pause of this node can
- * triple its estimate for a light model, which only further runs here correct.
+ * measured} cannot win.
+ *
+ * <p>While this node is less than half full, it gets a lead of 10 ms for a batch request. Such
+ * requests want throughput, and a hop costs both nodes processor time. A fuller node gets no lead,
+ * because its load omits the batch requests that wait for the slots reserved for live ones.
  *
  * <p><b>Risk</b> is {@code service * min(pressure, 2)^2} and accounts for requests from other
  * senders. All nodes with a free slot report an empty queue, so the fastest would otherwise attract
@@ -81,7 +83,8 @@ public final class HotCold implements Router {
 
   private static final long ASK_AGE_NANOS = 250_000_000L;
 
-  private static final long MIN_BATCH_GAIN_NANOS = 10_000_000L;
+  /** A pause of the JVM adds several milliseconds to a node's mean run time, for up to a second. */
+  private static final long BATCH_LEAD_NANOS = 10_000_000L;
 
   private final double hotQuantile;
   private final PerModelState<ProbePool> pools = new PerModelState<>(ProbePool::new);
@@ -121,7 +124,7 @@ public final class HotCold implements Router {
     }
     double hot = hotAbove(shortlist);
     boolean freeHere = hasFreeSlot(shortlist, view.self());
-    long lead = freeHere && request.priority() == Priority.BATCH ? MIN_BATCH_GAIN_NANOS : 0;
+    long lead = freeHere ? leadNanos(candidates) : 0;
     // Start at a random index to break ties randomly.
     int from = random.nextInt(estimates.length);
     int best = best(shortlist, estimates, hot, from, view.self(), freeHere, lead);
@@ -131,8 +134,10 @@ public final class HotCold implements Router {
       if (i != best) {
         NodeView node = shortlist.get(i);
         boolean sooner = estimates[i].totalNanos() < bestNanos;
-        String ifSooner =
-            lead > 0 && shortlist.get(best).id().equals(view.self()) ? SMALL_GAIN : "busier";
+        boolean outweighed =
+            shortlist.get(best).id().equals(view.self())
+                && bestNanos - estimates[i].totalNanos() <= lead;
+        String ifSooner = outweighed ? SMALL_GAIN : "busier";
         String verdict = node.load().pressure() > hot ? "hot" : sooner ? ifSooner : "slower";
         boolean passedOver = freeHere && isUnmeasuredPeer(node, view.self());
         others.add(new Considered(node.id(), estimates[i], passedOver ? UNMEASURED : verdict));
@@ -154,6 +159,14 @@ public final class HotCold implements Router {
       }
     }
     return false;
+  }
+
+  /** Returns the time by which this node, which has a free slot, may be slower than a peer. */
+  private static long leadNanos(Candidates candidates) {
+    return candidates.request().priority() == Priority.BATCH
+            && candidates.here().filter(node -> node.load().pressure() < 0.5).isPresent()
+        ? BATCH_LEAD_NANOS
+        : 0;
   }
 
   private static boolean isUnmeasuredPeer(NodeView node, NodeId self) {

@@ -123,7 +123,7 @@ class HotColdTest {
   }
 
   @Test
-  void aBatchRequestLeavesAFreeSlotHereOnlyForAClearGain() {
+  void aBatchRequestLeavesAHalfEmptyEntryOnlyForAClearGain() {
     Load paused = new Load(1, 4, 0, 4 * MILLI);
 
     assertThat(Draws.number(decideBesideAFastPeer(paused, Priority.STANDARD))).isEqualTo(1);
@@ -131,7 +131,7 @@ class HotColdTest {
         .extracting(Considered::verdict)
         .containsExactly("chosen", "not worth a hop for a batch request");
     assertThat(Draws.number(decideBesideAFastPeer(paused, Priority.BATCH))).isEqualTo(0);
-    for (Load here : List.of(new Load(4, 4, 0, 4 * MILLI), new Load(0, 4, 0, 13 * MILLI))) {
+    for (Load here : List.of(new Load(2, 4, 0, 4 * MILLI), new Load(0, 4, 0, 13 * MILLI))) {
       assertThat(Draws.number(decideBesideAFastPeer(here, Priority.BATCH))).isEqualTo(1);
     }
   }
