@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * loss.
  *
  * <p>A suspect or dead status in a digest is not adopted, since it may predate a healed partition.
- * The member is challenged to refute it instead. If it is really down, local probes detect that.
+ * The member is challenged to refute it instead. If it is really down, local probes detect that. A
+ * member that is dead on both sides is not compared.
  *
  * <p>An exchange between a leaf and the core covers only the part that they share.
  */

@@ -107,23 +107,26 @@ final class StoreFiles {
 
   /**
    * Ignite does not force the files that name classes, and refuses to start if a loss of power has
-   * left one empty. No stored value has such a class, and Ignite writes the file again at its use.
+   * left one empty or full of zeros. No stored value has such a class, and Ignite writes the file
+   * again at its use.
    */
   void deleteEmptyClassNames() throws IOException {
     for (Path file : list(ignite().resolve("db/marshaller"), "*")) {
-      if (Files.size(file) == 0) {
+      byte[] name = Files.readAllBytes(file);
+      if (name.length == 0 || name[0] == 0) {
         Files.delete(file);
       }
     }
   }
 
-  /** Forces the caches' settings. Ignite does not, but needs them to replay its log. */
+  /** Forces the caches' settings. Ignite does not, although it reads them before its log. */
   void forceCacheSettings(String name) throws IOException {
     for (Path cache : list(ignite().resolve("db").resolve(name), "cache*")) {
       for (Path file : list(cache, "*cache_data.dat")) {
         DurableFiles.force(file);
         DurableFiles.forceDirectory(file);
       }
+      DurableFiles.forceDirectory(cache);
     }
   }
 
@@ -228,7 +231,7 @@ final class StoreFiles {
 
   private static List<Path> list(Path folder, String glob) throws IOException {
     List<Path> found = new ArrayList<>();
-    if (Files.isDirectory(folder)) {
+    if (!Files.notExists(folder)) {
       try (var entries = Files.newDirectoryStream(folder, glob)) {
         entries.forEach(found::add);
       }

@@ -22,6 +22,21 @@ final class StoreFilesTest {
   }
 
   @Test
+  void deletesOnlyTheClassNamesThatALossOfPowerHasEmptied() throws IOException {
+    StoreFiles files = new StoreFiles(directory);
+    Path names = Files.createDirectories(files.ignite().resolve("db/marshaller"));
+    Files.write(names.resolve("1.classname0"), new byte[0]);
+    Files.write(names.resolve("2.classname0"), new byte[40]);
+    Path sound = Files.writeString(names.resolve("3.classname0"), "io.rhizome.Change");
+
+    files.deleteEmptyClassNames();
+
+    try (var left = Files.list(names)) {
+      assertThat(left).containsExactly(sound);
+    }
+  }
+
+  @Test
   void aStoreThatCouldNotBeReadIsNeverDeleted() throws IOException {
     StoreFiles files = new StoreFiles(directory);
     for (int i = 1; i <= 5; i++) {
