@@ -188,7 +188,8 @@ public final class Pipelines implements Activity {
   private boolean readsBacklog() {
     Duration since = world.now().minusSeconds(1);
     return stage.outagesSince(since).stream()
-        .anyMatch(outage -> outage.kind().equals("broker") && outage.overlaps(since, world.now()));
+        .filter(outage -> outage.toString().equals("broker is silent"))
+        .anyMatch(outage -> outage.overlaps(since, world.now()));
   }
 
   private final class BrokerObserver implements Broker.Observer {

@@ -46,7 +46,7 @@ sealed interface Event {
    *
    * @param values the value of each document that {@link Write}s change
    * @param ledTerm the epoch and term that the node led, or empty
-   * @param follows whether the node had no vote
+   * @param votes whether the node said that it had a vote
    */
   record Read(
       String host,
@@ -55,7 +55,7 @@ sealed interface Event {
       long version,
       Map<String, Integer> values,
       String ledTerm,
-      boolean follows)
+      boolean votes)
       implements Event {}
 
   /** An error or a stack trace, at the time when it was found in a node's log. */

@@ -26,6 +26,14 @@ record FaultTimeline(List<Event.Fault> faults) {
         .anyMatch(fault -> fault.impact().has(effect, host));
   }
 
+  /** Returns true if a kill of the node began within a margin of a time. A kill takes a moment. */
+  boolean wasKilledNear(String host, long millis, long marginMillis) {
+    return faults.stream()
+        .filter(fault -> fault.what().startsWith("kill"))
+        .filter(fault -> Math.abs(fault.beginMillis() - millis) <= marginMillis)
+        .anyMatch(fault -> fault.impact().has(Impact.Effect.DOWN, host));
+  }
+
   /**
    * Returns true if both nodes were up and had a path throughout. A path around a broken link
    * counts unless another fault may have hit the third node.

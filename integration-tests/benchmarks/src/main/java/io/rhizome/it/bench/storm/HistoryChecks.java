@@ -163,12 +163,14 @@ final class HistoryChecks {
     LongPredicate binds =
         millis ->
             millis < read.beginMillis()
-                && !timeline.had(host, Impact.Effect.DISK, millis, read.endMillis())
-                && !(read.follows()
-                    && timeline.had(host, Impact.Effect.DOWN, millis, millis + UNSAVED_MILLIS));
+                && !timeline.had(host, Impact.Effect.DISK, millis, read.endMillis());
     reads.stream()
         .filter(earlier -> earlier.host().equals(host) && earlier.version() > read.version())
         .filter(earlier -> binds.test(earlier.endMillis()))
+        .filter(
+            earlier ->
+                earlier.votes()
+                    || !timeline.wasKilledNear(host, earlier.endMillis(), UNSAVED_MILLIS))
         .findFirst()
         .ifPresent(
             earlier ->

@@ -88,7 +88,13 @@ final class PolicyWork {
     long version = policy.required("version").asLong();
     history.add(
         new Event.Read(
-            host, beginMillis, endMillis, version, values, ledTerm, role.equals("FOLLOWER")));
+            host,
+            beginMillis,
+            endMillis,
+            version,
+            values,
+            ledTerm,
+            role.equals("LEADER") || role.equals("VOTER")));
     return version;
   }
 

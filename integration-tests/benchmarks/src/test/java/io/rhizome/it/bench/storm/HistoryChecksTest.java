@@ -24,6 +24,11 @@ final class HistoryChecksTest {
     events.add(new Event.Fault("fault", fromSecond * 1000, toSecond * 1000, impact));
   }
 
+  private void kill(long fromSecond, long toSecond, String host) {
+    Impact down = Impact.on(Impact.Effect.DOWN, host);
+    events.add(new Event.Fault("kill " + host, fromSecond * 1000, toSecond * 1000, down));
+  }
+
   private static Impact broken(String... links) {
     return new Impact(Impact.Effect.NONE, Set.of(), Set.of(), Set.of(links));
   }
@@ -51,7 +56,7 @@ final class HistoryChecksTest {
             version,
             Map.of("counter", value),
             ledTerm,
-            host.equals(FOLLOWER)));
+            !host.equals(FOLLOWER)));
   }
 
   private void read(long second, String host, int version) {
@@ -178,7 +183,7 @@ final class HistoryChecksTest {
 
   @Test
   void aCrashMayUndoOnlyWhatAFollowerShowedJustBefore() {
-    fault(10, 20, Impact.on(Impact.Effect.DOWN, FOLLOWER));
+    kill(10, 20, FOLLOWER);
     read(9, FOLLOWER, 7);
     read(25, FOLLOWER, 6);
     assertThat(violated()).isEmpty();
@@ -188,8 +193,17 @@ final class HistoryChecksTest {
   }
 
   @Test
+  void aFollowerKeepsWhatItShowsAfterItsRestart() {
+    kill(10, 20, FOLLOWER);
+    read(25, FOLLOWER, 7);
+    read(30, FOLLOWER, 6);
+
+    assertThat(violated()).containsExactly("policy never goes back");
+  }
+
+  @Test
   void aCrashUndoesNothingAtAVoter() {
-    fault(10, 20, Impact.on(Impact.Effect.DOWN, "b1"));
+    kill(10, 20, "b1");
     read(9, "b1", 7);
     read(25, "b1", 6);
 
