@@ -112,7 +112,7 @@ public final class Outage {
     return cureStart != null;
   }
 
-  /** Whether the cure had begun at a time. A node is back in gossip long before it is ready. */
+  /** Returns whether the cure had begun by a time. The fault may end before the cure returns. */
   public boolean wasEnding(Duration time) {
     return cureStart != null && cureStart.compareTo(time) <= 0;
   }
