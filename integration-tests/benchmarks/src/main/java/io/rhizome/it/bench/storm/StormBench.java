@@ -50,7 +50,7 @@ public final class StormBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        virtual: deploy/storm runs %,d seeds from %d on, with six whole nodes for ten virtual minutes each.
+        virtual: deploy/storm runs %,d seeds from %d on, each for ten virtual minutes on the mesh that it chooses.
           repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
           that ran. speedup: virtual over real time.
         real: %d times, seven node processes at four sites get %d minutes of faults, from seed %d on.

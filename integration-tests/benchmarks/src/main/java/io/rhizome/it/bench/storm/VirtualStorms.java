@@ -19,8 +19,7 @@ final class VirtualStorms {
       throws IOException, InterruptedException {
     String program = checkout.root().resolve("deploy/storm").toString();
     Process process =
-        new ProcessBuilder(
-                program, "--mesh=sites", "--seed=" + firstSeed, "--seeds=" + seeds, "--measure")
+        new ProcessBuilder(program, "--seed=" + firstSeed, "--seeds=" + seeds, "--measure")
             .directory(checkout.root().toFile())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
