@@ -98,6 +98,20 @@ class AlertResolutionTest {
   }
 
   @Test
+  void anotherRegionResolvesAnAlertOfTheLastNodeOfTheLargestRegion() {
+    mesh.dead.addAll(List.of("a2", "b1", "b2"));
+    mesh.shared.add(CAP);
+    mesh.run(120);
+    assertThat(mesh.told).containsExactly(FIRING);
+
+    mesh.retire("a1");
+    mesh.shared.clear();
+    List.of("a2", "b1", "b2").forEach(mesh::start);
+    mesh.run(300);
+    assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
+  }
+
+  @Test
   void anHeirResolvesAnAlertThatEndedWithBothOwners() {
     mesh.shared.add(CAP);
     mesh.run(60);

@@ -20,6 +20,9 @@ public final class AlertOwners {
   private final ReportOwners reports;
   private final List<ReportingNode> ofMesh;
 
+  /** The order of the next largest region in reach, which owns the mesh if the largest is gone. */
+  private final List<ReportingNode> ofNextRegion;
+
   public AlertOwners(ReportOwners reports) {
     this.reports = reports;
     Comparator<String> bySize =
@@ -28,13 +31,15 @@ public final class AlertOwners {
                 reports.sitesIn(region).stream()
                     .mapToInt(site -> reports.nodesAt(site).size())
                     .sum());
-    ofMesh =
+    List<List<ReportingNode>> largest =
         reports.regions().stream()
             .sorted(bySize.reversed())
             .map(reports::regionOrder)
             .filter(order -> !order.isEmpty())
-            .findFirst()
-            .orElse(List.of());
+            .limit(2)
+            .toList();
+    ofMesh = largest.isEmpty() ? List.of() : largest.get(0);
+    ofNextRegion = largest.size() < 2 ? List.of() : largest.get(1);
   }
 
   private List<ReportingNode> order(AlertInfo alert) {
@@ -65,7 +70,12 @@ public final class AlertOwners {
 
   /** The nodes that own an alert, and those that would if these or their region were gone. */
   public Stream<NodeId> heirs(AlertInfo alert) {
-    return Stream.concat(ids(order(alert), 0), formerOwners(alert)).distinct();
+    List<NodeId> heirs =
+        Stream.concat(ids(order(alert), 0), formerOwners(alert)).distinct().toList();
+    // The last node of the largest region would otherwise tell nobody what it has sent.
+    return heirs.size() > 1
+        ? heirs.stream()
+        : Stream.concat(heirs.stream(), ids(ofNextRegion, 0)).distinct();
   }
 
   /**
