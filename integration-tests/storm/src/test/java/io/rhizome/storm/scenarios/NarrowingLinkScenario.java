@@ -48,12 +48,21 @@ final class NarrowingLinkScenario implements Scenario {
       send(mesh, random, 10);
       long offered = uplink.bytes() - before;
       requests.forEach(CompletableFuture::join);
+      placementDoesNotWaitForASilentNode(mesh);
       uplink.bandwidth(0, Duration.ZERO);
       uplink.delay(Mesh.UPLINK_DELAY);
       uplink.loss(0);
 
       assertThat(offered).as("bytes in 10 s").isLessThan(10 * BYTES_PER_SECOND);
     }
+  }
+
+  /** A call across the satellite outlasts the deadline of the command. */
+  private static void placementDoesNotWaitForASilentNode(ScriptedMesh mesh) {
+    mesh.node(5).program().process().freeze();
+    assertThat(mesh.operate(1, "placement", "status").out())
+        .contains("node-5 takes no copies: unreachable");
+    mesh.node(5).program().process().thaw();
   }
 
   private void send(ScriptedMesh mesh, Random random, int seconds) {

@@ -34,7 +34,10 @@ public final class PlacementDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlacementDriver.class);
 
   /** The longest wait for a peer's report. A call may last minutes while its link is busy. */
-  private static final Duration SURVEY_LIMIT = Duration.ofSeconds(15);
+  private static final Duration REPORT_LIMIT = Duration.ofSeconds(15);
+
+  /** Commands and the console give up after 10 s. A metered report that is late is still cached. */
+  private static final Duration SURVEY_LIMIT = Duration.ofSeconds(8);
 
   private final PlacementFacts view;
   private final LivePlacementPolicy policy;
@@ -68,7 +71,7 @@ public final class PlacementDriver implements AutoCloseable {
     this.replicas = replicas;
     this.peers = peers;
     this.runtime = runtime;
-    meteredReports = new SurveyCache(id -> runtime.orTimeout(peers.reportOf(id), SURVEY_LIMIT));
+    meteredReports = new SurveyCache(id -> runtime.orTimeout(peers.reportOf(id), REPORT_LIMIT));
     thread = runtime.rounds("placement", new PlacementRounds());
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
@@ -164,15 +167,17 @@ public final class PlacementDriver implements AutoCloseable {
     calls.put(members.self(), report());
     byLink
         .getOrDefault(false, List.of())
-        .forEach(
-            member ->
-                calls.put(
-                    member.id(), runtime.orTimeout(peers.reportOf(member.id()), SURVEY_LIMIT)));
-    // A node whose call fails appears as not reporting.
-    calls.forEach(
-        (id, call) ->
-            call.thenAccept(report -> reports.put(id, report)).exceptionally(error -> null).join());
-    return PlacementNode.of(view, reports, model -> true);
+        .forEach(member -> calls.put(member.id(), peers.reportOf(member.id())));
+    // A node whose call fails or is late appears as not reporting.
+    CompletableFuture<?>[] answers =
+        calls.entrySet().stream()
+            .map(call -> call.getValue().thenAccept(report -> reports.put(call.getKey(), report)))
+            .toArray(CompletableFuture<?>[]::new);
+    runtime
+        .orTimeout(CompletableFuture.allOf(answers), SURVEY_LIMIT)
+        .exceptionally(error -> null)
+        .join();
+    return PlacementNode.of(view, Map.copyOf(reports), model -> true);
   }
 
   @Override
