@@ -62,7 +62,24 @@ final class RolloutsScenario implements Scenario {
           List.of("REVERTED: 2 old, 0 new", "COMPLETED: 0 old, 2 new", "REVERTED: 2 old, 0 new")
               ::equals);
       assertThat(infer(mesh, 3, "good")).isEqualTo("2");
+      aRetirementDoesNotWaitForAVerdict(mesh);
     }
+  }
+
+  /** The rollout gets no requests, so it never ends. */
+  private static void aRetirementDoesNotWaitForAVerdict(ScriptedMesh mesh) throws Exception {
+    mesh.pushBuiltIn(1, "timer", "idle", "--param", "service_millis=1");
+    mesh.apply(1, "{kind: Placement, name: idle, spec: {model: idle, replicas: {min: 1}}}");
+    mesh.operate(1, "unpin", "idle");
+    mesh.apply(1, ROLLOUT.formatted("idle"));
+    mesh.eventually(
+        () -> assertThat(mesh.admin(2, "rollouts").findValuesAsText("model")).contains("idle"));
+    mesh.pushBuiltIn(2, "timer", "idle", "--param", "service_millis=2");
+    mesh.eventually(() -> assertThat(mesh.copies(1, "idle", 2, "READY")).contains(1));
+
+    assertThat(mesh.tryToOperate(1, "node", "drain", "--timeout", "30s").out())
+        .contains("'idle' version 2 stays until its rollout has a verdict");
+    assertThat(mesh.operate(2, "node", "retire", "node-1").out()).contains("retired");
   }
 
   private static void begin(ScriptedMesh mesh) throws Exception {
