@@ -114,13 +114,19 @@ public final class Events implements Activity {
           && absence.isDown(node)
           && !absence.wasEnding(to)
           && stage.members().contains(node)
-          && others.stream().noneMatch(other -> other.isDown(node))
+          && others.stream().noneMatch(other -> other.isDown(node) || stopsItsRelay(other, node))
           && founders.stream()
               .anyMatch(witness -> !absence.isDown(witness) && isWitness(witness, others))) {
         witnessed.add(absence);
       }
     }
     return witnessed;
+  }
+
+  /** A node behind a stopped relay is already listed as dead when its own absence begins. */
+  private boolean stopsItsRelay(Outage outage, MeshNode node) {
+    return outage.kind().equals("process")
+        && founders.stream().anyMatch(other -> outage.separates(node, other));
   }
 
   private boolean isWitness(MeshNode node, List<Outage> outages) {
