@@ -141,7 +141,7 @@ public final class Serving implements Activity {
   }
 
   @Override
-  public List<String> unmet() {
+  public List<String> unmet() throws IOException {
     Zone.checkDisks(stage, RESIDENT);
     List<String> unmet = new ArrayList<>(upgrade.unmet());
     unmet.addAll(findWrongCopies());

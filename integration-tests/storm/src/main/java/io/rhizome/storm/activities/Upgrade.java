@@ -50,6 +50,7 @@ final class Upgrade {
   private final Random random;
   private final boolean compares;
   private boolean begun;
+  private String firstSite = "";
 
   private interface Command {
     Program run(MeshNode via) throws IOException;
@@ -83,13 +84,30 @@ final class Upgrade {
   void run() throws IOException {
     stage.world().await(Stage.around(MEAN_START, random), () -> !stage.isStormy());
     begun = true;
-    String rollout =
-        ROLLOUT.formatted(Stage.pick(stage.mesh().sites(), random).orElseThrow())
-            + (compares ? "  compare: {percent: 100}\n" : "");
-    insist(via -> stage.mesh().apply(via, rollout));
+    applyRollout(Stage.pick(stage.mesh().sites(), random).orElseThrow());
     insist(via -> NEW.push(stage, via, "--model-version", "2"));
     if (!stage.outages().isEmpty()) {
       stage.world().reached("a rollout begins during a fault");
+    }
+  }
+
+  private void applyRollout(String site) throws IOException {
+    firstSite = site;
+    String rollout = ROLLOUT.formatted(site) + (compares ? "  compare: {percent: 100}\n" : "");
+    insist(via -> stage.mesh().apply(via, rollout));
+  }
+
+  /** A rollout waits for its operator if all nodes of its first wave have left the mesh. */
+  private void replaceEmptyWave() throws IOException {
+    MeshNode via = PlainModel.holders(stage).get(0);
+    if (stage.members().stream().noneMatch(node -> node.site().equals(firstSite))
+        && stage
+            .mesh()
+            .admin(via, "rollouts")
+            .filter(answer -> answer.toString().contains("take it out of spec.waves"))
+            .isPresent()) {
+      stage.world().reached("a site that is gone is taken out of a rollout");
+      applyRollout(via.site());
     }
   }
 
@@ -110,7 +128,8 @@ final class Upgrade {
   }
 
   /** Returns the nodes that lack the right verdict, or still have the version that lost. */
-  List<String> unmet() {
+  List<String> unmet() throws IOException {
+    replaceEmptyWave();
     List<String> unmet = new ArrayList<>();
     String verdict = compares ? "REVERTED" : "COMPLETED";
     for (MeshNode node : stage.members()) {
