@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  *            holder has since reported a long queue    PENDING  - (time-out is extended)
  *            another attempt is pending                PENDING  GiveUp
  *            no budget, attempt or other holder left   PENDING  - (time-out restarts)
+ *            only a doubted, timed-out holder is left  PENDING  - (time-out restarts)
  *            otherwise                                 PENDING  GiveUp, RunHere or Forward
  * PENDING  holder or relay is suspect:
  *            another attempt is pending                PENDING  GiveUp
@@ -279,7 +280,9 @@ public final class Dispatch {
       abandonTimedOut(view, attempt, steps);
     } else if (attemptCount < maxAttempts) {
       RouteDecision decision = decideWithFallback(view).decision();
-      if (!(decision.action() instanceof Action.Refuse) && resilience.retries().tryTake(now)) {
+      if (!(decision.action() instanceof Action.Refuse)
+          && !returnsToWorseHolder(view, decision, attempt)
+          && resilience.retries().tryTake(now)) {
         abandonTimedOut(view, attempt, steps);
         startAttempt(view, decision, steps);
       }
@@ -342,11 +345,24 @@ public final class Dispatch {
     waiting.stalled = true;
     if (pending.size() == 1 && attemptCount < maxAttempts) {
       RouteDecision decision = decideWithFallback(view).decision();
-      if (leadsToWarmHolder(view, decision) && resilience.retries().tryTake(now)) {
+      if (leadsToWarmHolder(view, decision)
+          && !returnsToWorseHolder(view, decision, waiting)
+          && resilience.retries().tryTake(now)) {
         startAttempt(view, decision, steps);
       }
     }
     return steps;
+  }
+
+  /**
+   * True if the request would return to a holder that has timed out and is in doubt, from one that
+   * is not in doubt. A pause of the sound holder would then spend the last attempt on a frozen one.
+   */
+  private boolean returnsToWorseHolder(
+      ClusterView view, RouteDecision decision, PendingAttempt current) {
+    return timeoutMultiplier > 1
+        && !leadsToHealthyNode(view, decision)
+        && view.node(current.holder).filter(node -> !node.isDoubted()).isPresent();
   }
 
   private boolean hasUnstalledBeside(PendingAttempt attempt) {

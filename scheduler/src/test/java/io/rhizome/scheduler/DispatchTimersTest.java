@@ -111,6 +111,32 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
+  void aPausedHolderKeepsTheRequestWhileTheOneThatTimedOutIsInDoubt() {
+    answersTake10Millis();
+    Dispatch dispatch = dispatchWith(9, 0);
+    dispatch.start(holders(0, 1, 2));
+    long first = passTimeToHedge(dispatch, 1, 2);
+    assertThat(dispatch.onTimer(holders(first, 1, 2))).hasSize(2);
+    long second = passTimeToHedge(dispatch, 1, 2);
+
+    assertThat(dispatch.onTimer(withFirstHolderEjected(second))).isEmpty();
+    assertThat(dispatch.onStalled(withFirstHolderEjected(second), 2)).isEmpty();
+
+    long third = dispatch.nextTimerNanos();
+    assertThat(dispatch.onTimer(holders(third, 1, 2)))
+        .containsExactly(new Step.GiveUp(2, true), forward(3, 1, DEADLINE - third));
+  }
+
+  private static ClusterView withFirstHolderEjected(long nowNanos) {
+    ClusterView sound = holders(nowNanos, 1, 2);
+    return new Views()
+        .holder(with(sound.node(node(1)).orElseThrow(), NodeView.Standing.EJECTED), 1)
+        .holder(sound.node(node(2)).orElseThrow(), 1)
+        .at(nowNanos)
+        .from(0);
+  }
+
+  @Test
   void aNewLoadReportExtendsTheTimeout() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);

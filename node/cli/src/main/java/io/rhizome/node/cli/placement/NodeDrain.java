@@ -5,7 +5,6 @@ import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.scheduler.placement.VersionKey;
-import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
 import io.rhizome.v1.DrainNodeRequest;
@@ -16,7 +15,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -64,19 +62,16 @@ public final class NodeDrain {
     DrainNodeRequest request =
         DrainNodeRequest.newBuilder().setDraining(true).setRetiring(retiring).build();
     DrainNodeResponse left = client.placement(operator).drainNode(request);
-    // A rollout keeps its new version until its verdict, which may never come. The old version
-    // still has its minimum of copies, so a retirement need not wait.
-    Set<String> ignored = retiring ? copiesOnTrial(left).keySet() : Set.of();
-    List<String> moving = movingCopies(left, ignored);
-    moving.forEach(copy -> print.accept("moving " + copy));
+    left.getMovingList().forEach(copy -> print.accept("moving " + copy));
     Map<String, String> blocked = Map.of();
     long began = System.nanoTime();
-    for (int poll = 0; !moving.isEmpty(); poll++) {
+    for (int poll = 0; left.getMovingCount() > 0; poll++) {
       if (poll % POLLS_PER_PLAN == 0) {
         Map<String, String> before = blocked;
         blocked = blockedCopies(client.placementOverview());
         // The verdict needs two plans in a row, because a plan may have missed a node's report.
-        if (before.keySet().containsAll(moving) && blocked.keySet().containsAll(moving)) {
+        if (before.keySet().containsAll(left.getMovingList())
+            && blocked.keySet().containsAll(left.getMovingList())) {
           break;
         }
       }
@@ -85,38 +80,15 @@ public final class NodeDrain {
       }
       Thread.sleep(POLL_MILLIS);
       left = client.placement(operator).drainNode(request);
-      moving = movingCopies(left, ignored);
     }
-    Map<String, String> reasons = new HashMap<>(copiesOnTrial(left));
-    reasons.putAll(blocked);
     List<String> unmoved = new ArrayList<>();
-    for (String copy : moving) {
+    for (String copy : left.getMovingList()) {
       unmoved.add(
           copy
-              + reasons.getOrDefault(
+              + blocked.getOrDefault(
                   copy, " has not moved yet; `rhizome placement plan` says why"));
     }
     return new Left(left.getStayingList(), unmoved);
-  }
-
-  private static List<String> movingCopies(DrainNodeResponse left, Set<String> ignored) {
-    return left.getMovingList().stream().filter(copy -> !ignored.contains(copy)).toList();
-  }
-
-  /** Returns the reason why a copy stays, for the new version of each running rollout. */
-  private Map<String, String> copiesOnTrial(DrainNodeResponse left) {
-    if (left.getMovingCount() == 0) {
-      return Map.of();
-    }
-    return client.rollouts().getRolloutsList().stream()
-        .filter(rollout -> rollout.getPhase().equals(Phase.RUNNING.name()))
-        .collect(
-            Collectors.toMap(
-                rollout -> new VersionKey(rollout.getModel(), rollout.getToVersion()).toString(),
-                rollout ->
-                    " stays until its rollout has a verdict; `rhizome rollout status "
-                        + rollout.getModel()
-                        + "` says what that waits for"));
   }
 
   /** Returns the reason for each version that lacks a copy which no node is to load. */
