@@ -6,6 +6,9 @@ import { proofBytes } from "./signed-bytes.js";
 
 const TIMEOUT_MILLIS = 10_000;
 
+/** The node waits 50 s for history that crosses a thin link, and then answers with what it has. */
+const PATIENT_MILLIS = 60_000;
+
 class ApiError extends Error {
   /** `status` is the HTTP status, or 0 if there was no response. */
   constructor(status, message) {
@@ -68,3 +71,6 @@ export async function read(
 ) {
   return (await sendAs({ operator: keys.operator, key: keys.viewer }, path, { query, json, signal })).json();
 }
+
+/** Reads a route for which the node asks other sites, which may be silent or behind a thin link. */
+export const readPatiently = (path, query) => read(path, { query, signal: AbortSignal.timeout(PATIENT_MILLIS) });

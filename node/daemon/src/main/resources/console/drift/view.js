@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Drift view: whether the inputs and outputs of each model still look like their reference, and what moved.
-import { read } from "../api/client.js";
+import { readPatiently } from "../api/client.js";
 import { count, number, shellWord, shortTime } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
@@ -86,7 +86,7 @@ function Features({ status }) {
 }
 
 export function DriftView({ parameters: { model } }) {
-  const poll = usePoll(() => read("admin/v1/drift", { query: { model } }), model, SLOW_POLL_MILLIS);
+  const poll = usePoll(() => readPatiently("admin/v1/drift", { model }), model, SLOW_POLL_MILLIS);
   const show = ({ statuses, missing }) => html`
     <${Notices} texts=${missing.map((site) => `Unknown: ${site}`)} />
     <section class="card">

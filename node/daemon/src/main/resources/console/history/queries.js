@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the reports and events of a scope.
-import { read } from "../api/client.js";
+import { readPatiently } from "../api/client.js";
 import { findOutages } from "./outages.js";
 import { scopeQuery } from "./scope.js";
 import { MINUTE_MILLIS } from "./series.js";
 
 const MAX_STEPS = 150;
 const MAX_EVENTS = 2000;
-
-/** The node waits 50 s for history that crosses a thin link, and then answers with what it has. */
-const TIMEOUT_MILLIS = 60_000;
-
-const readPatiently = (path, query) => read(path, { query, signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
 
 export const readEvents = (scope, kind) =>
   readPatiently("admin/v1/events", { ...scopeQuery(scope), kind, limit: MAX_EVENTS });
