@@ -94,8 +94,14 @@ public record PlacementRule(
    *
    * @param stable the version that placement maintains, for the traffic of both
    * @param other the version that the rollout loads and unloads itself
+   * @param running true until the rollout has a verdict
    */
-  public record RolloutVersions(long stable, long other) {}
+  public record RolloutVersions(long stable, long other, boolean running) {
+    /** Creates the versions of a rollout that has a verdict. */
+    public RolloutVersions(long stable, long other) {
+      this(stable, other, false);
+    }
+  }
 
   /** Returns this rule for the stable version of a rollout, and for the groups that exclude it. */
   public PlacementRule under(RolloutVersions rollout) {

@@ -95,7 +95,7 @@ final class LeaveScenario implements Scenario {
   }
 
   /** All hosts are one real process, so the script stops the node when the command asks for it. */
-  private static Program leave(ScriptedMesh mesh, int i, String... options) {
+  static Program leave(ScriptedMesh mesh, int i, String... options) {
     MeshNode node = mesh.node(i);
     List<String> words = new ArrayList<>(List.of("leave", node.directory().toString()));
     words.addAll(List.of(options));

@@ -78,8 +78,8 @@ final class RolloutsScenario implements Scenario {
     mesh.eventually(() -> assertThat(mesh.copies(1, "idle", 2, "READY")).contains(1));
 
     assertThat(mesh.tryToOperate(1, "node", "drain", "--timeout", "30s").out())
-        .contains("'idle' version 2 stays until its rollout has a verdict");
-    assertThat(mesh.operate(2, "node", "retire", "node-1").out()).contains("retired");
+        .contains("'idle' version 2 has not moved yet", "rollout status");
+    assertThat(LeaveScenario.leave(mesh, 1).orThrow().out()).contains("has left the mesh");
   }
 
   private static void begin(ScriptedMesh mesh) throws Exception {

@@ -86,7 +86,8 @@ public final class NodeDrain {
       unmoved.add(
           copy
               + blocked.getOrDefault(
-                  copy, " has not moved yet; `rhizome placement plan` says why"));
+                  copy,
+                  " has not moved yet; `rhizome placement plan` or `rhizome rollout status` says why"));
     }
     return new Left(left.getStayingList(), unmoved);
   }

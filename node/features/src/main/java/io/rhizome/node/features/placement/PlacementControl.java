@@ -11,6 +11,7 @@ import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementPlanner;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.SiteNetwork;
+import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.v1.DrainNodeResponse;
 import io.rhizome.v1.PlacementOverview;
 import java.io.IOException;
@@ -83,10 +84,21 @@ public final class PlacementControl {
                 + " stays: it is pinned; release it with `rhizome model unpin "
                 + model
                 + "`");
+      } else if (retiring && isOnTrial(replica.key())) {
+        // The verdict may never come, and the old version still has its minimum of copies.
+        left.addStaying(replica.key() + " stays: its rollout has no verdict yet");
       } else {
         left.addMoving(replica.key().toString());
       }
     }
     return left.build();
+  }
+
+  private boolean isOnTrial(VersionKey copy) {
+    return policy
+        .rule(copy.model())
+        .map(rule -> rule.versions().rollout())
+        .filter(rollout -> rollout.running() && rollout.other() == copy.version())
+        .isPresent();
   }
 }

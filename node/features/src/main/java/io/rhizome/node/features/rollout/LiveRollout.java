@@ -117,9 +117,10 @@ final class LiveRollout implements VersionSteering {
   }
 
   RolloutVersions versions() {
-    return published.progress().phase() == RolloutProgress.Phase.COMPLETED
+    RolloutProgress.Phase phase = published.progress().phase();
+    return phase == RolloutProgress.Phase.COMPLETED
         ? new RolloutVersions(plan.to(), plan.from())
-        : new RolloutVersions(plan.from(), plan.to());
+        : new RolloutVersions(plan.from(), plan.to(), phase == RolloutProgress.Phase.RUNNING);
   }
 
   RolloutState publishedState() {
