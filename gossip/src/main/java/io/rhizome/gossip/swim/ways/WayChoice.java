@@ -155,6 +155,10 @@ public final class WayChoice {
     if (!(member.reachability() instanceof Reachability.Direct)) {
       return around(nowNanos, view, peer, mayRelay);
     }
+    if (known.graph().rulesOutLink(view.self(), peer)) {
+      // The link has just returned, and its smoothed round trip still includes the outage.
+      return null;
+    }
     long listedNanos = known.graph().delayNanos(view.self(), peer);
     long directNanos = listedNanos < 0 ? member.rttNanos() : listedNanos;
     if (directNanos <= CLEAR_GAIN_NANOS || known.tree().delayNanos(peer) >= directNanos) {

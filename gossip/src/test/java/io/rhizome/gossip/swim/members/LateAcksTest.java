@@ -24,6 +24,20 @@ final class LateAcksTest {
   }
 
   @Test
+  void takesOneSampleFromTheAcksThatFollowAShortPause() {
+    assertThat(sample(0, 3_000)).hasValue(3_000 * MILLI);
+    assertThat(sample(1_000, 3_001)).isEmpty();
+    assertThat(sample(2_900, 3_050)).isEmpty();
+    assertThat(sample(3_010, 3_050)).hasValue(40 * MILLI);
+  }
+
+  @Test
+  void takesEachSampleOfALinkThatHasBecomeSlow() {
+    assertThat(sample(0, 900)).hasValue(900 * MILLI);
+    assertThat(sample(500, 1_400)).hasValue(900 * MILLI);
+  }
+
+  @Test
   void followsALinkThatStaysSlow() {
     assertThat(sample(0, 6_000)).isEmpty();
     assertThat(sample(7_000, 13_000)).hasValue(4_080 * MILLI);

@@ -30,6 +30,7 @@ final class WayChoiceTest {
   private final WayChoice choice = new WayChoice();
   private long version;
   private long nowNanos;
+  private long smoothedNanos = -1;
 
   private static NodeId id(int node) {
     byte[] bytes = new byte[NodeId.BYTES];
@@ -72,7 +73,7 @@ final class WayChoiceTest {
                   Member.Status.ALIVE,
                   1,
                   state,
-                  -1,
+                  smoothedNanos,
                   links.containsKey(0) ? Reachability.DIRECT : Reachability.NONE,
                   null));
         });
@@ -131,6 +132,14 @@ final class WayChoiceTest {
     assertThat(choose(9)).isEqualTo(way(9, 1));
     line(10, 0, 1, 9);
     claim(9, 1, 10, true);
+    assertThat(choose(9)).isNull();
+  }
+
+  @Test
+  void aLinkThatHasJustReturnedIsNotLeftForItsOldRoundTrip() {
+    line(1, 0, 1, 9);
+    claim(9, 0, 1, false);
+    smoothedNanos = 500 * MILLI;
     assertThat(choose(9)).isNull();
   }
 
