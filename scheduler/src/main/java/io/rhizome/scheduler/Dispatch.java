@@ -385,6 +385,7 @@ public final class Dispatch {
     }
     RouteDecision decision = decide(view).decision();
     if (leadsToWarmHolder(view, decision)
+        && !returnsToWorseHolder(view, decision, pending.get(0))
         && pricePerGb(view, holderOf(view, decision.action()))
             <= pricePerGb(view, pending.get(0).holder)
         && resilience.hedges().tryTake(view.nowNanos())) {

@@ -127,6 +127,19 @@ class DispatchTimersTest extends DispatchFixture {
         .containsExactly(new Step.GiveUp(2, true), forward(3, 1, DEADLINE - third));
   }
 
+  @Test
+  void aHedgeDoesNotReturnToAHolderThatTimedOutAndIsInDoubt() {
+    answersTake10Millis();
+    Dispatch dispatch = dispatchWith(9, 9);
+    dispatch.start(holders(0, 1, 2));
+    long first = passTimeToHedge(dispatch, 1);
+    assertThat(dispatch.onTimer(holders(first, 1, 2))).hasSize(2);
+    assertThat(dispatch.onStalled(withFirstHolderEjected(first), 2)).isEmpty();
+
+    assertThat(dispatch.nextTimerNanos()).isEqualTo(first + hedge());
+    assertThat(dispatch.onTimer(withFirstHolderEjected(first + hedge()))).isEmpty();
+  }
+
   private static ClusterView withFirstHolderEjected(long nowNanos) {
     ClusterView sound = holders(nowNanos, 1, 2);
     return new Views()
