@@ -87,6 +87,14 @@ public record PlacementRule(
   public record Versions(List<List<Long>> groups, @Nullable RolloutVersions rollout) {
     /** The version that answers requests that name none. */
     public static final Versions CURRENT = new Versions(List.of(List.of()), null);
+
+    /** True if only a running rollout needs this version, so placement does not move its copies. */
+    public boolean isOnTrial(long version) {
+      return rollout != null
+          && rollout.running()
+          && rollout.other() == version
+          && !groups.contains(List.of(version));
+    }
   }
 
   /**

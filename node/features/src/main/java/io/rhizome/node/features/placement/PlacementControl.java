@@ -97,8 +97,7 @@ public final class PlacementControl {
   private boolean isOnTrial(VersionKey copy) {
     return policy
         .rule(copy.model())
-        .map(rule -> rule.versions().rollout())
-        .filter(rollout -> rollout.running() && rollout.other() == copy.version())
+        .filter(rule -> rule.versions().isOnTrial(copy.version()))
         .isPresent();
   }
 }
