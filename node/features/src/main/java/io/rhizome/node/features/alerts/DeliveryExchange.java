@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Exchanges deliveries with other nodes. A node asks the other owners before it sends. Afterwards
@@ -136,8 +137,11 @@ final class DeliveryExchange {
     Map<NodeId, List<AlertDelivery>> calls = new HashMap<>();
     for (AlertDelivery delivery : current) {
       Set<NodeId> told = holders.computeIfAbsent(delivery, first -> new HashSet<>(Set.of(self)));
-      owners
-          .heirs(delivery.getAlert())
+      Stream<NodeId> heirs =
+          delivery.getResolved()
+              ? owners.heirsOfResolution(delivery.getAlert())
+              : owners.heirs(delivery.getAlert());
+      heirs
           .filter(heir -> !told.contains(heir) && !calledMillis.containsKey(heir))
           .map(heir -> calls.computeIfAbsent(heir, first -> new ArrayList<>()))
           .filter(call -> call.size() < MAX_IN_CALL)

@@ -112,6 +112,23 @@ class AlertResolutionTest {
   }
 
   @Test
+  void anotherRegionThatWasAnHeirOnlyWhileAnAlertFiredSendsItAgain() {
+    mesh.dead.addAll(List.of("a2", "b1", "b2"));
+    mesh.shared.add(CAP);
+    mesh.run(120);
+    List.of("a2", "b1", "b2").forEach(mesh::start);
+    mesh.run(60);
+    mesh.shared.clear();
+    mesh.run(300);
+    assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
+
+    mesh.dead.addAll(List.of("a1", "a2", "b1", "b2"));
+    mesh.shared.add(CAP);
+    mesh.run(600);
+    assertThat(mesh.told).containsExactly(FIRING, RESOLVED, FIRING);
+  }
+
+  @Test
   void anHeirResolvesAnAlertThatEndedWithBothOwners() {
     mesh.shared.add(CAP);
     mesh.run(60);

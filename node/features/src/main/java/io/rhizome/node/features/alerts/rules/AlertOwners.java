@@ -79,6 +79,16 @@ public final class AlertOwners {
   }
 
   /**
+   * The nodes that get an alert's resolution. The next region may have been an heir when the alert
+   * fired, and would then take its next firing notice for a repetition.
+   */
+  public Stream<NodeId> heirsOfResolution(AlertInfo alert) {
+    return order(alert).equals(ofMesh)
+        ? Stream.concat(heirs(alert), ids(ofNextRegion, 0)).distinct()
+        : heirs(alert);
+  }
+
+  /**
    * The other heirs of the alerts of a node's region and of those that it helps; none unless the
    * node is one too.
    */
