@@ -27,8 +27,6 @@ final class Conversation {
   private static final List<String> WORDS =
       List.of("the river stone light over green city small road under winter house old".split(" "));
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private final Random random;
   private final ObjectNode body = JSON.createObjectNode();
@@ -65,7 +63,9 @@ final class Conversation {
             .header("content-type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(body.toString()))
             .build();
-    String events = HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    // llama.cpp closes a connection after a stream without announcing it, so none is reused.
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    String events = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     StringBuilder answer = new StringBuilder();
     JsonNode usage = JSON.missingNode();
     for (String line : events.lines().filter(each -> each.startsWith(DATA + "{")).toList()) {
