@@ -122,7 +122,7 @@ class AlertResolutionTest {
     mesh.run(300);
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
 
-    mesh.dead.addAll(List.of("a1", "a2", "b1", "b2"));
+    mesh.retire("a1", "a2", "b1", "b2");
     mesh.shared.add(CAP);
     mesh.run(600);
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED, FIRING);
