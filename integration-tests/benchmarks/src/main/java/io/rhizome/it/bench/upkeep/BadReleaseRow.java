@@ -62,11 +62,7 @@ record BadReleaseRow(String name, String summary, String fault, String trial, St
               Duration.ofMinutes(1),
               () -> {
                 String problems =
-                    fleet
-                        .office()
-                        .get(0)
-                        .tryToOperateInProcess("status", "--site", "b", "--json")
-                        .out();
+                    fleet.office().get(0).tryToOperateInProcess("status", "--json").out();
                 return problems.contains("upgrade-failed") && problems.contains(cause);
               });
       Readings readings = users.finish();
