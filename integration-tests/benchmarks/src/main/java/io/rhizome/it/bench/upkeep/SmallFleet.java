@@ -22,6 +22,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A head office of three nodes and two ships, which run an installed package.
@@ -123,10 +125,13 @@ record SmallFleet(WanMesh mesh, LaterReleases releases, Callable<String> client)
         .orElse("");
   }
 
-  /** The names in a node's directory of releases. */
+  /** The names in a node's directory of releases, but for the probation's, which time changes. */
   static Set<String> releaseFiles(WanNode node) {
     String[] names = node.process().directory().resolve("releases").toFile().list();
-    return names == null ? Set.of() : Set.copyOf(List.of(names));
+    return Stream.ofNullable(names)
+        .flatMap(Stream::of)
+        .filter(name -> !name.startsWith("probation."))
+        .collect(Collectors.toSet());
   }
 
   static boolean isOnTrial(WanNode node) {
