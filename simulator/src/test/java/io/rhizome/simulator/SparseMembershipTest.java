@@ -12,6 +12,7 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.swim.ways.LinkGraph;
+import io.rhizome.gossip.swim.ways.LinkList;
 import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.gossip.swim.ways.WayChoice;
 import java.time.Duration;
@@ -147,6 +148,41 @@ final class SparseMembershipTest {
     simulation.network().latency("n0", "n2", 5 * MILLI);
     await(30, () -> relaysTo(2).isEmpty());
     await(90, () -> LinkGraph.of(nodes.get(0).view()).isEmpty());
+  }
+
+  @Test
+  void aLossyNodeMakesNoLargeMeshAnnounceLists() {
+    start(80, (one, other) -> true);
+    await(30, () -> nodes.get(79).view().members().size() == 80);
+    for (double loss : new double[] {0.8, 0}) {
+      simulation.network().lossIn("n79", loss);
+      simulation.network().lossOut("n79", loss);
+      assertThat(simulation.runUntil(Duration.ofMinutes(3), () -> askingNodes() > 0)).isFalse();
+    }
+  }
+
+  @Test
+  void aNodeThatAsksForListsMakesNoOtherAsk() {
+    start(80, (one, other) -> other < 79 || one == 0);
+    await(60, () -> askingNodes() > 0);
+    assertThat(simulation.runUntil(Duration.ofSeconds(30), () -> askingNodes() > 1)).isFalse();
+    assertThat(nodes.get(79).reachability(nodes.get(40)))
+        .isEqualTo(new Reachability.Via(nodes.get(0).id()));
+  }
+
+  private long askingNodes() {
+    return nodes.stream()
+        .map(
+            node ->
+                LinkList.decode(
+                    node.view()
+                        .member(node.id())
+                        .orElseThrow()
+                        .state()
+                        .labels()
+                        .get(LinkList.LABEL)))
+        .filter(list -> list != null && list.need().isSparse())
+        .count();
   }
 
   @Test

@@ -61,6 +61,7 @@ final class LinkState {
   private final OwnRecords own;
   private final MemberTable table;
   private final PacketSender sender;
+  private final LossCheck lossCheck;
   private final WayDemand demand;
   private final OwnLinks ownLinks;
   private final SlowLinks slowLinks;
@@ -108,7 +109,8 @@ final class LinkState {
     this.own = own;
     this.table = table;
     this.sender = sender;
-    demand = new WayDemand(table);
+    lossCheck = new LossCheck(random, table, sender);
+    demand = new WayDemand(table, lossCheck);
     slowLinks = new SlowLinks(sender);
     ownLinks = new OwnLinks(self, own, table, spread);
     search = new NeighbourSearch(random, table, sender, nowNanos);
@@ -126,6 +128,7 @@ final class LinkState {
 
   void onPacket(long now, NodeId from, SwimOutput out) {
     heardNanos = now;
+    lossCheck.onPacket(from);
     Peer peer = level.isSparse() ? table.get(from) : null;
     if (peer != null && !peer.metered && !peer.link.isNeighbour()) {
       search.greet(now, peer, out);
@@ -141,6 +144,7 @@ final class LinkState {
   /** Handles an ack that belongs to no probe. */
   void onOtherAck(long now, PacketSource from, long nonce, SwimOutput out) {
     slowLinks.onAck(now, nonce);
+    lossCheck.onAck(now, nonce, out);
     Peer peer = table.get(from.id());
     if (peer != null && search.onAck(now, peer, nonce)) {
       demand.onAnswer(peer);
@@ -218,7 +222,12 @@ final class LinkState {
   }
 
   private void review(long now, Consumer<Peer> probe, SwimOutput out) {
-    Need need = demand.review(now, List.copyOf(reached.keySet()), slowLinks.review());
+    // In a large mesh, most members are distant at first only because no ping has gone to them.
+    List<Peer> relayed =
+        reached.keySet().stream()
+            .filter(peer -> peer.link.isSilent() || search.awaitsAnswer(peer))
+            .toList();
+    Need need = demand.review(now, relayed, slowLinks.review(), out);
     SortedMap<NodeId, LinkList> current = table.linkLists();
     Need nearby = need;
     boolean askedFromAfar = false;

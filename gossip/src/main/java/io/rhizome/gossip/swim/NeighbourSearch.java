@@ -93,6 +93,11 @@ final class NeighbourSearch {
     return correction == null ? List.of(ping) : List.of(ping, correction);
   }
 
+  /** True if the member has not answered its latest hello. */
+  boolean awaitsAnswer(Peer peer) {
+    return sent.containsKey(peer);
+  }
+
   /** True if an ack answers a hello. */
   boolean onAck(long now, Peer peer, long nonce) {
     Hello last = sent.get(peer);

@@ -4,6 +4,7 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.swim.members.MemberTable;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.Probe;
+import io.rhizome.gossip.swim.port.SwimOutput;
 import io.rhizome.gossip.swim.ways.LinkList.Need;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,7 +14,8 @@ import java.util.Set;
 
 /**
  * Decides from the results of probes whether this node asks for lists of links. A crash, a
- * partition or a NAT is no reason, so a mesh in which all reach all announces nothing.
+ * partition, a NAT or a lossy node in a large mesh is no reason, so a mesh in which all reach all
+ * announces nothing.
  */
 final class WayDemand {
   /** The probes in a row without a direct ack after which a link counts as missing. */
@@ -26,6 +28,7 @@ final class WayDemand {
   private static final long HOLD_NANOS = 60_000_000_000L;
 
   private final MemberTable table;
+  private final LossCheck lossCheck;
   private final Map<Peer, Misses> missed = new LinkedHashMap<>();
   private long answeredMembers;
   private Need need = Need.NONE;
@@ -40,8 +43,9 @@ final class WayDemand {
    */
   private record Misses(int count, long incarnation, boolean alive, boolean heard) {}
 
-  WayDemand(MemberTable table) {
+  WayDemand(MemberTable table, LossCheck lossCheck) {
     this.table = table;
+    this.lossCheck = lossCheck;
   }
 
   /** Records a direct ack, before the member's link has it. */
@@ -74,15 +78,31 @@ final class WayDemand {
   }
 
   /**
-   * Returns the need. {@code relayed} are the members to which the lists give a way with relays.
+   * Returns the need. {@code relayed} are the members that have left a direct ping unanswered, and
+   * to which the lists give a way with relays.
    */
-  Need review(long now, List<Peer> relayed, boolean hasFasterDetour) {
+  Need review(long now, List<Peer> relayed, boolean hasFasterDetour, SwimOutput out) {
     Need found = find(relayed, hasFasterDetour);
+    if (found != Need.NEAR || need.isSparse() || table.nearCount() <= MEMBERS_PER_MISSING_LINK) {
+      lossCheck.cancel();
+    } else if (!hasSoundLink(now, out)) {
+      found = hasFasterDetour ? Need.SPEED : Need.NONE;
+    }
     if (found.compareTo(need) >= 0 || now - neededNanos >= HOLD_NANOS) {
       need = found;
       neededNanos = now;
     }
     return need;
+  }
+
+  /** Lists cost a large mesh much, and do not help a node whose own link loses the packets. */
+  private boolean hasSoundLink(long now, SwimOutput out) {
+    LossCheck.Verdict verdict = lossCheck.review(now, out);
+    if (verdict == LossCheck.Verdict.LOSSY) {
+      // These misses must not count once the link has recovered.
+      missed.keySet().removeIf(peer -> !peer.metered);
+    }
+    return verdict == LossCheck.Verdict.SOUND;
   }
 
   private Need find(List<Peer> relayed, boolean hasFasterDetour) {

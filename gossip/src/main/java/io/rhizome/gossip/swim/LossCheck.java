@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells missing links from a bad link of this node's own. Both make most probes fail, but only with
+ * missing links does the member that was heard last answer several pings in a row.
+ */
+final class LossCheck {
+  private static final int PINGS = 6;
+  private static final long TIMEOUT_NANOS = 2_000_000_000L;
+
+  /** The state of a check. */
+  enum Verdict {
+    PENDING,
+    SOUND,
+    LOSSY
+  }
+
+  private final Random random;
+  private final MemberTable table;
+  private final PacketSender sender;
+  private @Nullable NodeId heard;
+  private @Nullable Peer partner;
+  private int answers;
+  private long nonce;
+  private long sentNanos;
+
+  LossCheck(Random random, MemberTable table, PacketSender sender) {
+    this.random = random;
+    this.table = table;
+    this.sender = sender;
+  }
+
+  void onPacket(NodeId from) {
+    heard = from;
+  }
+
+  /** Starts a check if none runs, and returns its state. A verdict ends the check. */
+  Verdict review(long now, SwimOutput out) {
+    if (partner == null) {
+      Peer peer = heard == null ? null : table.get(heard);
+      if (peer != null && sender.isOpen(now, peer)) {
+        partner = peer;
+        answers = 0;
+        ping(now, peer, out);
+      }
+      return Verdict.PENDING;
+    }
+    if (answers < PINGS && now - sentNanos < TIMEOUT_NANOS) {
+      return Verdict.PENDING;
+    }
+    cancel();
+    return answers == PINGS ? Verdict.SOUND : Verdict.LOSSY;
+  }
+
+  void cancel() {
+    partner = null;
+  }
+
+  void onAck(long now, long acked, SwimOutput out) {
+    Peer peer = partner;
+    if (peer != null && acked == nonce && answers < PINGS && ++answers < PINGS) {
+      ping(now, peer, out);
+    }
+  }
+
+  private void ping(long now, Peer peer, SwimOutput out) {
+    nonce = random.nextLong();
+    sentNanos = now;
+    sender.to(now, peer, out).send(List.of(new Message.Ping(nonce, peer.id)));
+  }
+}
