@@ -108,6 +108,11 @@ final class ResultFile {
             machine.path("java").asText());
   }
 
+  /** Returns true if the row ran, even if it was aborted. */
+  boolean hasRow(String row) {
+    return json.path("rows").valueStream().anyMatch(each -> each.path("row").asText().equals(row));
+  }
+
   /** Returns the readings of a row, which are empty if the file lacks the row. */
   Map<String, Double> readings(String row) {
     Map<String, Double> readings = new LinkedHashMap<>();

@@ -42,7 +42,7 @@ public abstract class RowBenchmark implements Benchmark {
 
   /**
    * Runs some rows. Each other row keeps its readings from an earlier result, unless they are older
-   * than the baseline release. A row without readings is skipped.
+   * than the baseline release. An aborted row stays aborted, and one that never ran is skipped.
    */
   final Result run(Checkout checkout, List<String> chosen, ResultFile earlier)
       throws IOException, InterruptedException {
@@ -50,12 +50,11 @@ public abstract class RowBenchmark implements Benchmark {
     Map<String, Origin> kept = new LinkedHashMap<>();
     for (String row : rows()) {
       if (!chosen.contains(row)) {
-        Map<String, Double> readings = earlier.readings(row);
         Origin origin = earlier.keptRows().getOrDefault(row, earlier.origin());
-        if (readings.isEmpty() || !origin.isCurrent()) {
+        if (!earlier.hasRow(row) || !origin.isCurrent()) {
           findings.skip(row, NOT_CHOSEN);
         } else {
-          findings.add(row, readings);
+          findings.add(row, earlier.readings(row));
           kept.put(row, origin);
         }
       }

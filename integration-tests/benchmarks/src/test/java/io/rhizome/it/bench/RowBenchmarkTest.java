@@ -70,6 +70,17 @@ final class RowBenchmarkTest {
   }
 
   @Test
+  void publishingOneRowHidesNoAbortedRow(@TempDir Path root) throws Exception {
+    Checkout checkout = withLongRow(root, ReleasedDistribution.BASELINE);
+    Path file = checkout.results().resolve("two.json");
+    Files.writeString(file, Files.readString(file).replace(", \"lost\": 3", ""));
+
+    for (int run = 0; run < 2; run++) {
+      assertThat(publishShortRow(checkout)).isOne();
+    }
+  }
+
+  @Test
   void aRowThatWasNotChosenAndNeverRanGivesNoVerdict() throws Exception {
     Result result =
         new TwoRows(new Scale(false, 1)).run(Checkout.find(), List.of("short"), ResultFile.NONE);
