@@ -118,6 +118,17 @@ public final class LinkProfiles {
         : ends;
   }
 
+  /**
+   * Returns the profile by which the paths to a peer are judged. A crowded link counts as thin
+   * here, since each hasty verdict would add probes and new connections to its queue.
+   */
+  LinkProfile forPaths(long nowNanos, NodeId peer) {
+    LinkProfile link = to(peer);
+    return traffic.to(peer).filter(counters -> counters.estimate().isCrowded(nowNanos)).isPresent()
+        ? new LinkProfile(link.priced(), true, link.rttNanos(), link.rttVariationNanos())
+        : link;
+  }
+
   /** Returns the profile by the sites of both ends alone. Gossip derives the ways from it. */
   public LinkProfile directlyTo(NodeId peer) {
     Member member = membership.get().members().get(peer);

@@ -92,7 +92,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
       LinkProfiles links) {
     this.loops = loops;
     this.membership = membership;
-    table = new PathTable(links::to);
+    table = new PathTable(peer -> links.forPaths(loops.runtime().nanos(), peer));
     links.setWays(table.ways());
     gossipAddresses = new GossipAddresses(membership, loops.runtime()::nanos);
     pool = new ConnectionPool(loops, tls, membership, maxMessageBytes, links, this);

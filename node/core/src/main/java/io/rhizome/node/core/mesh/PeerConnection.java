@@ -4,14 +4,13 @@ package io.rhizome.node.core.mesh;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.core.mesh.link.LinuxTcp;
 import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
@@ -52,7 +51,7 @@ final class PeerConnection implements PathWatch {
   /** A ping waits behind an upload, whose receiver sends a receipt every two seconds. */
   private static final Duration UPLOAD_TIME = Duration.ofSeconds(3);
 
-  private static final long UPLOAD_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The minimum age at which a failed or silent connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -134,22 +133,12 @@ final class PeerConnection implements PathWatch {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelActive(ChannelHandlerContext context) {
-                connectRttNanos = rttNanos(made);
+                connectRttNanos = LinuxTcp.rttNanos(made);
                 context.fireChannelActive();
                 context.pipeline().remove(this);
               }
             });
     return made;
-  }
-
-  private static long rttNanos(Channel socket) {
-    try {
-      return socket instanceof EpollSocketChannel linux
-          ? TimeUnit.MICROSECONDS.toNanos(linux.tcpInfo().rtt())
-          : 0;
-    } catch (ChannelException e) {
-      return 0; // The socket has closed, or an emulated kernel lacks TCP_INFO.
-    }
   }
 
   PeerPath path() {
@@ -383,12 +372,15 @@ final class PeerConnection implements PathWatch {
       return;
     }
     LinkProfile profile = link.get();
+    long waitedNanos = nanoClock.getAsLong() - sent.sentNanos();
+    // The link may have turned out thin since the ping was sent.
+    boolean mayWaitInQueue = profile.thin() && waitedNanos < answerNanos();
     boolean mayWaitBehindUpload =
         calls.isUploading()
-            && nanoClock.getAsLong() - sent.sentNanos() < profile.allow(UPLOAD_TIME).toNanos()
-            && (profile.thin() || open == null || !ConnectionTimeouts.losesPackets(open));
-    if (mayWaitBehindUpload) {
-      schedule(() -> judge(sent), UPLOAD_CHECK_NANOS);
+            && waitedNanos < profile.allow(UPLOAD_TIME).toNanos()
+            && (profile.thin() || open == null || !LinuxTcp.losesPackets(open));
+    if (mayWaitInQueue || mayWaitBehindUpload) {
+      schedule(() -> judge(sent), RECHECK_NANOS);
       return;
     }
     ping = new Ping(sent.sentNanos(), sent.readNanos(), true);

@@ -5,11 +5,9 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.ssl.SslHandler;
@@ -45,9 +43,6 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
 
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
-
-  /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
-  private static final int TROUBLE_RETRANSMITS = 2;
 
   private final Supplier<LinkProfile> link;
   private final PathWatch watch;
@@ -150,6 +145,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
 
   private void startTicks(ChannelHandlerContext context) {
     if (timer == null) {
+      LinuxTcp.limitRetransmissionPause(context.channel());
       countedNanos = nanos(context);
       setTimer(context, 1);
     }
@@ -251,7 +247,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     if (calls != null
         && liveness.awaitsBytes()
         && !profile.thin()
-        && losesPackets(context.channel())) {
+        && LinuxTcp.losesPackets(context.channel())) {
       watch.onTrouble();
     }
     switch (liveness.onTick(use(), profile, watch.trust())) {
@@ -264,16 +260,6 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
       }
     }
     adjustTimer(context);
-  }
-
-  /** Asks the kernel, on Linux. Unlike a time-out, this does not depend on the peer's load. */
-  public static boolean losesPackets(Channel channel) {
-    try {
-      return channel instanceof EpollSocketChannel socket
-          && socket.tcpInfo().retransmits() >= TROUBLE_RETRANSMITS;
-    } catch (ChannelException e) {
-      return false; // The socket has closed.
-    }
   }
 
   /** Pings the peer of a socket, unless its handshake still runs. Call it on the socket's loop. */

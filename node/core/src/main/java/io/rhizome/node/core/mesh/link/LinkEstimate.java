@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.link;
 
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -28,6 +29,13 @@ public final class LinkEstimate {
   private static final double PACED_BYTES_PER_ROUND_TRIP = 28_000;
 
   private static final long MIN_THIN_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  /** No satellite makes TCP's handshake take this long, but a full queue does. */
+  private static final long QUEUED_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+  /** The samples of the rate take about half as long to find a link thin. */
+  private static final long CROWDED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private static final double NANOS_PER_SECOND = 1e9;
 
   /** The inverse of a new sample's weight in an average. */
@@ -36,9 +44,23 @@ public final class LinkEstimate {
   private volatile boolean thin;
   private volatile long rttNanos;
   private volatile long rttVariationNanos;
+  private volatile OptionalLong queuedAtNanos = OptionalLong.empty();
   private long thinSinceNanos;
   private int slowSamples;
   private int fastSamples;
+
+  /** Takes the round trip of TCP's handshake. Unlike a smoothed one, no past outage inflates it. */
+  public void onHandshake(long nowNanos, long roundTripNanos) {
+    if (roundTripNanos >= QUEUED_NANOS) {
+      queuedAtNanos = OptionalLong.of(nowNanos);
+    }
+  }
+
+  /** True if a handshake has lately waited in a full queue. */
+  public boolean isCrowded(long nowNanos) {
+    OptionalLong at = queuedAtNanos;
+    return at.isPresent() && nowNanos - at.getAsLong() < CROWDED_NANOS;
+  }
 
   /** Takes the smoothed round-trip time of one connection. */
   synchronized void onRoundTrip(long nanos, long variationNanos) {

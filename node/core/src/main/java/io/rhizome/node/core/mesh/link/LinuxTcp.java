@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh.link;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.unix.IntegerUnixChannelOption;
+import java.util.concurrent.TimeUnit;
+
+/** What only Linux tells of a TCP connection, or lets a program change. */
+public final class LinuxTcp {
+  /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
+  private static final int TROUBLE_RETRANSMITS = 2;
+
+  /** The option 44 of the level 6, which is TCP. Linux has it from 6.15 on. */
+  private static final IntegerUnixChannelOption MAX_RETRANSMISSION_PAUSE =
+      new IntegerUnixChannelOption("TCP_RTO_MAX_MS", 6, 44);
+
+  /** Longer than the round trip of a thin link with a full queue. */
+  private static final int MAX_PAUSE_MILLIS = 8_000;
+
+  private LinuxTcp() {}
+
+  /** Returns the smoothed round trip; 0 if the system does not tell it. */
+  public static long rttNanos(Channel channel) {
+    try {
+      return channel instanceof EpollSocketChannel socket
+          ? TimeUnit.MICROSECONDS.toNanos(socket.tcpInfo().rtt())
+          : 0;
+    } catch (ChannelException e) {
+      return 0; // The socket has closed, or an emulated kernel lacks TCP_INFO.
+    }
+  }
+
+  /** Asks the kernel. Unlike a time-out, this does not depend on the peer's load. */
+  public static boolean losesPackets(Channel channel) {
+    try {
+      return channel instanceof EpollSocketChannel socket
+          && socket.tcpInfo().retransmits() >= TROUBLE_RETRANSMITS;
+    } catch (ChannelException e) {
+      return false; // The socket has closed.
+    }
+  }
+
+  /**
+   * Bounds the pause before a retransmission, if the system can. The pause doubles with each loss,
+   * so two losses on a full thin link would silence a connection for 30 s.
+   */
+  static void limitRetransmissionPause(Channel channel) {
+    try {
+      if (channel instanceof EpollSocketChannel socket) {
+        socket.config().setOption(MAX_RETRANSMISSION_PAUSE, MAX_PAUSE_MILLIS);
+      }
+    } catch (ChannelException e) {
+      // An older kernel keeps its own limit of two minutes.
+    }
+  }
+}
