@@ -7,12 +7,14 @@ import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.port.SwimOutput;
 import io.rhizome.gossip.swim.records.Message;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tells missing links from a bad link of this node's own. Both make most probes fail, but only with
- * missing links does the member that was heard last answer several pings in a row.
+ * missing links does some member answer several pings in a row.
  */
 final class LossCheck {
   private static final int PINGS = 6;
@@ -29,6 +31,7 @@ final class LossCheck {
   private final MemberTable table;
   private final PacketSender sender;
   private @Nullable NodeId heard;
+  private @Nullable NodeId answered;
   private @Nullable Peer partner;
   private int answers;
   private long nonce;
@@ -44,15 +47,22 @@ final class LossCheck {
     heard = from;
   }
 
+  /** Notes a direct ack. A firewall may let this node hear members that it cannot reach. */
+  void onAnswer(Peer peer) {
+    if (!peer.metered) {
+      answered = peer.id;
+    }
+  }
+
   /** Starts a check if none runs, and returns its state. A verdict ends the check. */
   Verdict review(long now, SwimOutput out) {
     if (partner == null) {
-      Peer peer = heard == null ? null : table.get(heard);
-      if (peer != null && sender.isOpen(now, peer)) {
-        partner = peer;
-        answers = 0;
-        ping(now, peer, out);
-      }
+      Stream.of(answered, heard)
+          .filter(Objects::nonNull)
+          .map(table::get)
+          .filter(peer -> peer != null && !peer.metered && sender.isOpen(now, peer))
+          .findFirst()
+          .ifPresent(peer -> begin(now, peer, out));
       return Verdict.PENDING;
     }
     if (answers < PINGS && now - sentNanos < TIMEOUT_NANOS) {
@@ -62,14 +72,24 @@ final class LossCheck {
     return answers == PINGS ? Verdict.SOUND : Verdict.LOSSY;
   }
 
+  private void begin(long now, Peer peer, SwimOutput out) {
+    partner = peer;
+    answered = null; // If it has crashed, the next check takes another member.
+    answers = 0;
+    ping(now, peer, out);
+  }
+
   void cancel() {
     partner = null;
   }
 
   void onAck(long now, long acked, SwimOutput out) {
     Peer peer = partner;
-    if (peer != null && acked == nonce && answers < PINGS && ++answers < PINGS) {
-      ping(now, peer, out);
+    if (peer != null && acked == nonce && answers < PINGS) {
+      onAnswer(peer);
+      if (++answers < PINGS) {
+        ping(now, peer, out);
+      }
     }
   }
 

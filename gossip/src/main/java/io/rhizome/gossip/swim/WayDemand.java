@@ -52,6 +52,7 @@ final class WayDemand {
   void onAnswer(Peer peer) {
     answeredMembers += peer.link.hasEverAnswered() ? 0 : 1;
     missed.remove(peer);
+    lossCheck.onAnswer(peer);
   }
 
   /**
@@ -83,7 +84,7 @@ final class WayDemand {
    */
   Need review(long now, List<Peer> relayed, boolean hasFasterDetour, SwimOutput out) {
     Need found = find(relayed, hasFasterDetour);
-    if (found != Need.NEAR || need.isSparse() || table.nearCount() <= MEMBERS_PER_MISSING_LINK) {
+    if (!found.isSparse() || need.isSparse() || !isLarge()) {
       lossCheck.cancel();
     } else if (!hasSoundLink(now, out)) {
       found = hasFasterDetour ? Need.SPEED : Need.NONE;
@@ -95,12 +96,17 @@ final class WayDemand {
     return need;
   }
 
+  /** The dead count too, because a lossy node takes healthy members for dead. */
+  private boolean isLarge() {
+    return table.nearCount() + table.unusable(false).size() > MEMBERS_PER_MISSING_LINK;
+  }
+
   /** Lists cost a large mesh much, and do not help a node whose own link loses the packets. */
   private boolean hasSoundLink(long now, SwimOutput out) {
     LossCheck.Verdict verdict = lossCheck.review(now, out);
     if (verdict == LossCheck.Verdict.LOSSY) {
       // These misses must not count once the link has recovered.
-      missed.keySet().removeIf(peer -> !peer.metered);
+      missed.clear();
     }
     return verdict == LossCheck.Verdict.SOUND;
   }
