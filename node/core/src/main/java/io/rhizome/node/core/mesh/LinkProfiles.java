@@ -12,6 +12,7 @@ import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
+import io.rhizome.node.core.mesh.link.HandshakeSampler;
 import io.rhizome.node.core.mesh.link.LinkEstimate;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
@@ -60,9 +61,14 @@ public final class LinkProfiles {
       Supplier<LinkProfile> profile,
       PathWatch watch) {
     LinkTraffic.Counters link = traffic.through(path.firstHop(), path.peer()).orElse(null);
+    LinkTraffic.Counters first = traffic.to(path.firstHop()).orElse(null);
+    ChannelFactory<? extends Channel> timed =
+        first == null
+            ? sockets
+            : HandshakeSampler.install(sockets, first.estimate(), loops.runtime()::nanos);
     return ConnectionTimeouts.install(
         builder,
-        link == null ? sockets : LinkMeter.install(builder, sockets, link, loops.runtime()::nanos),
+        link == null ? timed : LinkMeter.install(builder, timed, link, loops.runtime()::nanos),
         loops,
         profile,
         watch);

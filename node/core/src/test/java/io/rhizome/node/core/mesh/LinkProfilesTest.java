@@ -16,6 +16,7 @@ final class LinkProfilesTest {
 
   @Test
   void aHandshakeInAFullQueueMakesALinkThinForAMinuteAndOnlyForItsPaths() {
+    link.onRoundTrip(2 * SECOND, 0);
     link.onHandshake(0, 3 * SECOND);
 
     assertThat(links.forPaths(59 * SECOND, PEER).thin()).isTrue();
@@ -24,8 +25,17 @@ final class LinkProfilesTest {
   }
 
   @Test
-  void aSatelliteIsNotCrowded() {
-    link.onHandshake(0, 1_300_000_000);
+  void aSatelliteThatLosesAPacketIsNotCrowded() {
+    link.onRoundTrip(SECOND, 0);
+    link.onHandshake(0, 1_800_000_000);
+
+    assertThat(links.forPaths(0, PEER).thin()).isFalse();
+  }
+
+  @Test
+  void aLinkWithShortRoundTripsIsNotCrowdedAfterAnOutage() {
+    link.onRoundTrip(SECOND / 10, 0);
+    link.onHandshake(0, 3 * SECOND);
 
     assertThat(links.forPaths(0, PEER).thin()).isFalse();
   }

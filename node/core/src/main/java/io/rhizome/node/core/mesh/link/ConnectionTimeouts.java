@@ -56,6 +56,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   private int ticksUntilTimer;
   private @Nullable ChannelHandlerContext http;
   private boolean tlsSeen;
+  private int pauseLimitSeconds;
 
   private ConnectionTimeouts(
       Supplier<LinkProfile> link, PathWatch watch, @Nullable CallTimeouts calls) {
@@ -145,7 +146,6 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
 
   private void startTicks(ChannelHandlerContext context) {
     if (timer == null) {
-      LinuxTcp.limitRetransmissionPause(context.channel());
       countedNanos = nanos(context);
       setTimer(context, 1);
     }
@@ -243,6 +243,11 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     countedNanos = nanos(context);
     setTimer(context, 1);
     LinkProfile profile = link.get();
+    int limit = LinuxTcp.pauseLimitSeconds(profile);
+    if (limit != pauseLimitSeconds) {
+      pauseLimitSeconds = limit;
+      LinuxTcp.limitRetransmissionPause(context.channel(), limit);
+    }
     // A transfer fills the queue of a thin link, which then drops packets while it works.
     if (calls != null
         && liveness.awaitsBytes()

@@ -30,8 +30,8 @@ public final class LinkEstimate {
 
   private static final long MIN_THIN_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** No satellite makes TCP's handshake take this long, but a full queue does. */
-  private static final long QUEUED_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+  /** A full queue makes TCP's handshake take this long; a satellite and one lost packet do not. */
+  private static final long QUEUED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The samples of the rate take about half as long to find a link thin. */
   private static final long CROWDED_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -49,21 +49,26 @@ public final class LinkEstimate {
   private int slowSamples;
   private int fastSamples;
 
-  /** Takes the round trip of TCP's handshake. Unlike a smoothed one, no past outage inflates it. */
+  /** Takes the round trip of TCP's handshake. */
   public void onHandshake(long nowNanos, long roundTripNanos) {
     if (roundTripNanos >= QUEUED_NANOS) {
       queuedAtNanos = OptionalLong.of(nowNanos);
     }
   }
 
-  /** True if a handshake has lately waited in a full queue. */
+  /**
+   * True if a handshake has lately been slow, and round trips still are. An outage can cause either
+   * alone.
+   */
   public boolean isCrowded(long nowNanos) {
     OptionalLong at = queuedAtNanos;
-    return at.isPresent() && nowNanos - at.getAsLong() < CROWDED_NANOS;
+    return at.isPresent()
+        && nowNanos - at.getAsLong() < CROWDED_NANOS
+        && rttNanos >= QUEUED_NANOS / 2;
   }
 
   /** Takes the smoothed round-trip time of one connection. */
-  synchronized void onRoundTrip(long nanos, long variationNanos) {
+  public synchronized void onRoundTrip(long nanos, long variationNanos) {
     boolean first = rttNanos == 0;
     rttNanos += (nanos - rttNanos) / (first ? 1 : SMOOTHING);
     rttVariationNanos += (variationNanos - rttVariationNanos) / (first ? 1 : SMOOTHING);

@@ -42,12 +42,6 @@ public final class LinkSampler extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  public void channelActive(ChannelHandlerContext context) {
-    estimate.onHandshake(nanoTime.getAsLong(), LinuxTcp.rttNanos(context.channel()));
-    context.fireChannelActive();
-  }
-
-  @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof ByteBuf read) {
       records.onBytes(read);

@@ -16,8 +16,8 @@ public final class LinuxTcp {
   private static final IntegerUnixChannelOption MAX_RETRANSMISSION_PAUSE =
       new IntegerUnixChannelOption("TCP_RTO_MAX_MS", 6, 44);
 
-  /** Longer than the round trip of a thin link with a full queue. */
-  private static final int MAX_PAUSE_MILLIS = 8_000;
+  private static final long LEAST_LIMIT_SECONDS = 8;
+  private static final long KERNEL_LIMIT_SECONDS = 120;
 
   private LinuxTcp() {}
 
@@ -42,14 +42,20 @@ public final class LinuxTcp {
     }
   }
 
+  /** Returns a limit for the pause that lets no packet be repeated while it waits in a queue. */
+  static int pauseLimitSeconds(LinkProfile link) {
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(2 * link.rttNanos());
+    return (int) Math.min(KERNEL_LIMIT_SECONDS, Math.max(LEAST_LIMIT_SECONDS, seconds));
+  }
+
   /**
    * Bounds the pause before a retransmission, if the system can. The pause doubles with each loss,
    * so two losses on a full thin link would silence a connection for 30 s.
    */
-  static void limitRetransmissionPause(Channel channel) {
+  static void limitRetransmissionPause(Channel channel, int seconds) {
     try {
       if (channel instanceof EpollSocketChannel socket) {
-        socket.config().setOption(MAX_RETRANSMISSION_PAUSE, MAX_PAUSE_MILLIS);
+        socket.config().setOption(MAX_RETRANSMISSION_PAUSE, seconds * 1_000);
       }
     } catch (ChannelException e) {
       // An older kernel keeps its own limit of two minutes.

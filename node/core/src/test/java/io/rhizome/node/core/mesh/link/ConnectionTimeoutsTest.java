@@ -46,6 +46,14 @@ final class ConnectionTimeoutsTest {
   }
 
   @Test
+  void aLongQueueRaisesTheLimitOfThePauseBeforeARetransmission() {
+    assertThat(LinuxTcp.pauseLimitSeconds(LinkProfile.UNKNOWN)).isEqualTo(8);
+    assertThat(
+            LinuxTcp.pauseLimitSeconds(new LinkProfile(false, true, TimeUnit.SECONDS.toNanos(19))))
+        .isEqualTo(38);
+  }
+
+  @Test
   void sleepsUntilItsNextPingWhileNobodyWaits() {
     run(3, true);
 
