@@ -93,7 +93,7 @@ public record PlacementRule(
       return rollout != null
           && rollout.running()
           && rollout.other() == version
-          && !groups.contains(List.of(version));
+          && groups.stream().noneMatch(group -> group.contains(version));
     }
   }
 

@@ -23,5 +23,6 @@ class PlacementRuleTest {
   @Test
   void aVersionThatIsPlacedForAnAliasIsNotOnTrial() {
     assertThat(new Versions(List.of(List.of(2L), List.of(1L)), RUNNING).isOnTrial(2)).isFalse();
+    assertThat(new Versions(List.of(List.of(2L, 3L), List.of(1L)), RUNNING).isOnTrial(2)).isFalse();
   }
 }
