@@ -32,8 +32,11 @@ final class DeliveryExchange {
   /** A silent node is left alone for this long, so that it does not delay each waiting notice. */
   private static final long RETRY_MILLIS = 20_000;
 
-  /** A node that misses a resolution may at worst repeat it, so old ones are not passed on. */
-  private static final long RESOLUTION_MILLIS = 3_600_000;
+  /**
+   * A node that misses a resolution holds back the next firing until a notice is due again, which
+   * is after four hours.
+   */
+  private static final long RESOLUTION_MILLIS = 4 * 3_600_000;
 
   private final NodeId self;
   private final DeliveryLog log;
