@@ -16,6 +16,13 @@ final class PeerStats {
   /** Half-life of stale service and transfer times. */
   private static final long HALVING_NANOS = 1_000_000_000L;
 
+  /**
+   * The time without a report that counts as one unit of a model's idle time. The peer has probably
+   * served other nodes meanwhile, and would otherwise look the faster the less this node hears of
+   * it.
+   */
+  private static final int UNHEARD_PER_IDLE = 10;
+
   /** A peer is asked for its load at most this often. */
   private static final long ASK_NANOS = 100_000_000L;
 
@@ -52,7 +59,7 @@ final class PeerStats {
   /** The reported costs of the models in {@link #modelTimes}. */
   private final Map<String, ReportedCost> costs = new LinkedHashMap<>(2);
 
-  private record ReportedCost(Cost cost, long idleSinceNanos) {}
+  private record ReportedCost(Cost cost, long atNanos) {}
 
   /** The model that the latest report named as the peer's only one. */
   private @Nullable String onlyModel;
@@ -98,7 +105,7 @@ final class PeerStats {
    */
   synchronized void onFailure(long nowNanos) {
     decayFromNanos = nowNanos;
-    costs.replaceAll((model, known) -> new ReportedCost(known.cost(), nowNanos));
+    costs.replaceAll((model, known) -> new ReportedCost(known.cost().withIdle(0), nowNanos));
   }
 
   /** Records the round-trip time of a load probe, and the steady service time in its reply. */
@@ -127,7 +134,7 @@ final class PeerStats {
     if (cost == null) {
       costs.remove(model);
     } else {
-      costs.put(model, new ReportedCost(cost, nowNanos - cost.idleNanos()));
+      costs.put(model, new ReportedCost(cost, nowNanos));
     }
     if (onlyModel != null && !onlyModel.equals(model)) {
       // The peer's times may now include another model.
@@ -146,7 +153,11 @@ final class PeerStats {
   /** Returns the cost of a model as of now; null if the peer has reported none. */
   synchronized @Nullable Cost cost(long nowNanos, String model) {
     ReportedCost known = costs.get(model);
-    return known == null ? null : known.cost().withIdle(nowNanos - known.idleSinceNanos());
+    if (known == null) {
+      return null;
+    }
+    long unheardNanos = Math.max(0, nowNanos - known.atNanos());
+    return known.cost().withIdle(known.cost().idleNanos() + unheardNanos / UNHEARD_PER_IDLE);
   }
 
   /** See {@link ClusterView#modelNanos}. */

@@ -4,6 +4,7 @@ package io.rhizome.scheduler;
 import static io.rhizome.scheduler.Views.MILLI;
 import static io.rhizome.scheduler.Views.MODEL;
 import static io.rhizome.scheduler.Views.node;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
@@ -70,6 +71,18 @@ class PeersTest {
         .isEqualTo(40_000);
     assertThat(view(4 * second, A, false, Reachability.DIRECT).load().serviceNanos())
         .isEqualTo(20_000);
+  }
+
+  @Test
+  void aCostDecaysWithReportedIdleTimeAndOnlySlowlyWithoutReports() {
+    long second = 1_000_000_000L;
+    Load load = new Load(0, 8, 0, 40 * MILLI);
+    peers.onLoad(0, 0, A, "m", load.withCost(new Cost(40 * MILLI, 0, second, 0)));
+
+    assertThat(requireNonNull(peers.cost(5 * second, A, "m")).applyTo(load, 1).serviceNanos())
+        .isEqualTo(20 * MILLI);
+    assertThat(requireNonNull(peers.cost(10 * second, A, "m")).applyTo(load, 1).serviceNanos())
+        .isEqualTo(10 * MILLI);
   }
 
   @Test
