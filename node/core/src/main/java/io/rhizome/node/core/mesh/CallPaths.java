@@ -224,7 +224,7 @@ final class CallPaths implements FailoverCall.Paths {
   @Override
   public synchronized @Nullable CompletableFuture<Boolean> confirm() {
     PeerConnection taken = connection;
-    if (taken == null || !taken.mayBeForgotten(startedNanos)) {
+    if (taken == null || !taken.mayBeForgotten(startedNanos, driver.view())) {
       return null;
     }
     return taken

@@ -53,10 +53,16 @@ record PathEnds(Member peer, Member firstHop, @Nullable Member self, Endpoint di
   }
 
   /** True if an end can only dial out, or the path has relays that may be such nodes. */
-  boolean passesNat() {
+  boolean passesNat(MembershipView view) {
     return !firstHop.id().equals(peer.id())
-        || peer.relaying().dialsOutOnly()
-        || (self != null && self.relaying().dialsOutOnly());
+        || dialsOutOnly(peer, view)
+        || (self != null && dialsOutOnly(self, view));
+  }
+
+  /** A node learns of its NAT only some seconds after its first connections. */
+  private static boolean dialsOutOnly(Member then, MembershipView view) {
+    return then.relaying().dialsOutOnly()
+        || view.member(then.id()).filter(now -> now.relaying().dialsOutOnly()).isPresent();
   }
 
   private static boolean isGone(Member then, Member now) {

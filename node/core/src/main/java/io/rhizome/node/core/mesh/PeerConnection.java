@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.core.mesh.link.LinkProfile;
@@ -198,8 +199,8 @@ final class PeerConnection implements PathWatch {
   }
 
   /** True if it passes a NAT, and has been quiet for long. Only metered links are that quiet. */
-  boolean mayBeForgotten(long nowNanos) {
-    return nowNanos - readNanos() > FORGETTABLE_NANOS && ends.passesNat() && isReady();
+  boolean mayBeForgotten(long nowNanos, MembershipView view) {
+    return nowNanos - readNanos() > FORGETTABLE_NANOS && ends.passesNat(view) && isReady();
   }
 
   /**
