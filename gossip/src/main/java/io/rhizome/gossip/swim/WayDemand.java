@@ -105,7 +105,7 @@ final class WayDemand {
   private boolean hasSoundLink(long now, SwimOutput out) {
     LossCheck.Verdict verdict = lossCheck.review(now, out);
     if (verdict == LossCheck.Verdict.LOSSY) {
-      // These misses must not count once the link has recovered.
+      // Misses from a time of loss must not count once the link has recovered.
       missed.clear();
     }
     return verdict == LossCheck.Verdict.SOUND;

@@ -7,7 +7,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import java.util.concurrent.TimeUnit;
 
-/** What only Linux tells of a TCP connection, or lets a program change. */
+/** The measurements and options of a TCP connection that only Linux offers. */
 public final class LinuxTcp {
   /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
   private static final int TROUBLE_RETRANSMITS = 2;
