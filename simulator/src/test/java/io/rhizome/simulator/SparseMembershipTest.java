@@ -170,6 +170,14 @@ final class SparseMembershipTest {
         .isEqualTo(new Reachability.Via(nodes.get(0).id()));
   }
 
+  @Test
+  void aNodeWhoseOnlyLinkIsMeteredAsksForLists() {
+    start(80, (one, other) -> other < 79 || one == 0);
+    meter(79, 0);
+    await(180, () -> askingNodes() > 0);
+    await(120, () -> nodes.get(79).reachability(nodes.get(40)) instanceof Reachability.Via);
+  }
+
   private long askingNodes() {
     return nodes.stream()
         .map(

@@ -20,6 +20,9 @@ final class LossCheck {
   private static final int PINGS = 6;
   private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
+  /** The least time between two checks across metered links, which bounds their cost. */
+  private static final long METERED_PAUSE_NANOS = 120_000_000_000L;
+
   /** The state of a check. */
   enum Verdict {
     PENDING,
@@ -36,6 +39,7 @@ final class LossCheck {
   private int answers;
   private long nonce;
   private long sentNanos;
+  private @Nullable Long meteredCheckNanos;
 
   LossCheck(Random random, MemberTable table, PacketSender sender) {
     this.random = random;
@@ -57,10 +61,11 @@ final class LossCheck {
   /** Starts a check if none runs, and returns its state. A verdict ends the check. */
   Verdict review(long now, SwimOutput out) {
     if (partner == null) {
+      boolean mayPay = meteredCheckNanos == null || now - meteredCheckNanos >= METERED_PAUSE_NANOS;
       Stream.of(answered, heard)
           .filter(Objects::nonNull)
           .map(table::get)
-          .filter(peer -> peer != null && !peer.metered && sender.isOpen(now, peer))
+          .filter(peer -> peer != null && (mayPay || !peer.metered) && sender.isOpen(now, peer))
           .findFirst()
           .ifPresent(peer -> begin(now, peer, out));
       return Verdict.PENDING;
@@ -76,6 +81,9 @@ final class LossCheck {
     partner = peer;
     answered = null; // If it has crashed, the next check takes another member.
     answers = 0;
+    if (peer.metered) {
+      meteredCheckNanos = now;
+    }
     ping(now, peer, out);
   }
 
