@@ -171,11 +171,17 @@ final class SparseMembershipTest {
   }
 
   @Test
-  void aNodeWhoseOnlyLinkIsMeteredAsksForLists() {
-    start(80, (one, other) -> other < 79 || one == 0);
+  void aNodeWhoseOnlyLinkIsMeteredFindsWaysInALargeMesh() {
+    start(79, (one, other) -> true);
+    await(30, () -> nodes.get(0).view().members().size() == 79);
+    IntStream.range(1, 79).forEach(other -> lose(other, 79, 1));
+    nodes.add(simulation.start("n79", Simulation.stateOf("n79"), List.of(nodes.get(0).endpoint())));
     meter(79, 0);
-    await(180, () -> askingNodes() > 0);
-    await(120, () -> nodes.get(79).reachability(nodes.get(40)) instanceof Reachability.Via);
+    meter(0, 79);
+    Reachability viaHub = new Reachability.Via(nodes.get(0).id());
+    await(300, () -> viaHub.equals(nodes.get(79).reachability(nodes.get(40))));
+    simulation.run(Duration.ofMinutes(2));
+    assertThat(nodes.get(79).reachability(nodes.get(40))).isEqualTo(viaHub);
   }
 
   private long askingNodes() {

@@ -40,6 +40,7 @@ final class LossCheck {
   private long nonce;
   private long sentNanos;
   private @Nullable Long meteredCheckNanos;
+  private boolean metered;
 
   LossCheck(Random random, MemberTable table, PacketSender sender) {
     this.random = random;
@@ -81,10 +82,16 @@ final class LossCheck {
     partner = peer;
     answered = null; // If it has crashed, the next check takes another member.
     answers = 0;
-    if (peer.metered) {
+    metered = peer.metered;
+    if (metered) {
       meteredCheckNanos = now;
     }
     ping(now, peer, out);
+  }
+
+  /** True if the latest check had to use a metered link. */
+  boolean wasMetered() {
+    return metered;
   }
 
   void cancel() {

@@ -89,6 +89,10 @@ final class WayDemand {
     } else if (!hasSoundLink(now, out)) {
       found = hasFasterDetour ? Need.SPEED : Need.NONE;
     }
+    if (found == Need.NEAR && isLarge() && lossCheck.wasMetered()) {
+      // Every way begins with that link, and its other end answers only this need.
+      found = Need.ALL;
+    }
     if (found.compareTo(need) >= 0 || now - neededNanos >= HOLD_NANOS) {
       need = found;
       neededNanos = now;
