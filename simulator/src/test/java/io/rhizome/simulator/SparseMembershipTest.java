@@ -18,9 +18,11 @@ import io.rhizome.gossip.swim.ways.WayChoice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -182,9 +184,18 @@ final class SparseMembershipTest {
     await(300, () -> viaHub.equals(nodes.get(79).reachability(nodes.get(40))));
     simulation.run(Duration.ofMinutes(2));
     assertThat(nodes.get(79).reachability(nodes.get(40))).isEqualTo(viaHub);
+    assertThat(needs()).contains(LinkList.Need.ALL);
+
+    lose(1, 79, 0);
+    await(600, () -> needs().noneMatch(LinkList.Need.ALL::equals));
+    assertThat(nodes.get(79).reachability(nodes.get(40))).isInstanceOf(Reachability.Via.class);
   }
 
   private long askingNodes() {
+    return needs().filter(LinkList.Need::isSparse).count();
+  }
+
+  private Stream<LinkList.Need> needs() {
     return nodes.stream()
         .map(
             node ->
@@ -195,8 +206,8 @@ final class SparseMembershipTest {
                         .state()
                         .labels()
                         .get(LinkList.LABEL)))
-        .filter(list -> list != null && list.need().isSparse())
-        .count();
+        .filter(Objects::nonNull)
+        .map(LinkList::need);
   }
 
   @Test

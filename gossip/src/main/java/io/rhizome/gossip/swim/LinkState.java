@@ -227,7 +227,7 @@ final class LinkState {
         reached.keySet().stream()
             .filter(peer -> peer.link.isSilent() || search.awaitsAnswer(peer))
             .toList();
-    Need need = demand.review(now, relayed, slowLinks.review(), out);
+    Need need = demand.review(now, relayed, slowLinks.review(), lacksFreeWays, out);
     SortedMap<NodeId, LinkList> current = table.linkLists();
     Need nearby = need;
     boolean askedFromAfar = false;

@@ -80,16 +80,22 @@ final class WayDemand {
 
   /**
    * Returns the need. {@code relayed} are the members that have left a direct ping unanswered, and
-   * to which the lists give a way with relays.
+   * to which the lists give a way with relays. {@code lacksFreeWays} is true if they show no free
+   * way to some near member.
    */
-  Need review(long now, List<Peer> relayed, boolean hasFasterDetour, SwimOutput out) {
+  Need review(
+      long now,
+      List<Peer> relayed,
+      boolean hasFasterDetour,
+      boolean lacksFreeWays,
+      SwimOutput out) {
     Need found = find(relayed, hasFasterDetour);
     if (!found.isSparse() || need.isSparse() || !isLarge()) {
       lossCheck.cancel();
     } else if (!hasSoundLink(now, out)) {
       found = hasFasterDetour ? Need.SPEED : Need.NONE;
     }
-    if (found == Need.NEAR && isLarge() && lossCheck.wasMetered()) {
+    if (found == Need.NEAR && lacksFreeWays && isLarge() && lossCheck.wasMetered()) {
       // Every way begins with that link, and its other end answers only this need.
       found = Need.ALL;
     }
