@@ -15,6 +15,9 @@ final class PricedSiteRow implements TelemetryRow {
   private static final int PRICE_PER_GB = 8;
   private static final int REQUESTS = 600;
 
+  /** A vote moves after two and a half minutes, and ship may have two. */
+  private static final Duration VOTE_LIMIT = Duration.ofMinutes(10);
+
   @Override
   public String name() {
     return "idle";
@@ -28,8 +31,9 @@ final class PricedSiteRow implements TelemetryRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        ship's link has a price. ship serves %d requests, so that it has scores of drift. After %d s,
-        all IP bytes on its uplink are counted for %d s, in both directions, and scaled to 30 days.
+        ship's link has a price. ship serves %d requests, so that it has scores of drift. %d s after
+        it has no voter, all IP bytes on its uplink are counted for %d s, in both directions, and
+        scaled to 30 days.
         """
         .formatted(REQUESTS, settling(scale).toSeconds(), window(scale).toSeconds())
         .lines()
@@ -37,12 +41,23 @@ final class PricedSiteRow implements TelemetryRow {
   }
 
   private static Duration settling(Scale scale) {
-    return scale.seconds(120, 30);
+    return scale.seconds(60, 30);
   }
 
   /** Two of the intervals at which reports cross a priced link. */
   private static Duration window(Scale scale) {
     return scale.seconds(360, 45);
+  }
+
+  private static boolean hasVoter(TelemetrySites sites) throws IOException, InterruptedException {
+    String voters =
+        TelemetrySites.read(sites.node("port1"), "policy/status").required("voters").toString();
+    for (String host : List.of("ship1", "ship2")) {
+      if (voters.contains(sites.node(host).process().key().id().toString())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   @Override
@@ -51,6 +66,7 @@ final class PricedSiteRow implements TelemetryRow {
     for (int i = 0; i < REQUESTS; i++) {
       var unused = ThreeSites.infer(sites.node("ship1"));
     }
+    ThreeSites.require("the votes to leave ship", VOTE_LIMIT, () -> !hasVoter(sites));
     Thread.sleep(settling(scale).toMillis());
     long before = sites.ship().bytesIn() + sites.ship().bytesOut();
     long began = System.nanoTime();

@@ -191,8 +191,13 @@ public record ThreeSites(WanMesh mesh) implements MeshRow.Workload {
 
   /** Waits for a state that a row starts from, or aborts the row. */
   public static void require(String state, Callable<Boolean> condition) {
-    if (Double.isNaN(secondsUntil(SETTLE_LIMIT, condition))) {
-      throw new IllegalStateException("waited " + SETTLE_LIMIT.toSeconds() + " s for " + state);
+    require(state, SETTLE_LIMIT, condition);
+  }
+
+  /** Waits up to {@code limit} for a state without which the row cannot go on. */
+  public static void require(String state, Duration limit, Callable<Boolean> condition) {
+    if (Double.isNaN(secondsUntil(limit, condition))) {
+      throw new IllegalStateException("waited " + limit.toSeconds() + " s for " + state);
     }
   }
 }
