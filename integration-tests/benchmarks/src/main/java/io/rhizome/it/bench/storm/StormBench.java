@@ -50,16 +50,16 @@ public final class StormBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        virtual: deploy/storm runs %,d seeds from %d on, each for ten virtual minutes on the mesh that it chooses.
+        virtual: deploy/storm runs %,d seeds from first_seed on, each for ten virtual minutes on the mesh that it chooses.
           repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
           that ran. speedup: virtual over real time.
-        real: %d times, seven node processes at four sites get %d minutes of faults, from seed %d on.
+        real: %d times, seven node processes at four sites get %d minutes of faults, from first_seed on.
           One node is behind a NAT, three share a job store, and two run the last release. Clients send
           tensors, chats, jobs and MQTT messages, while operators write policy, revoke keys and roll
           out a version. Processes, links, disks, clocks, engines, the broker and the webhook fail,
           alone and in pairs. real_violations: the broken invariants, during the faults and after.
         """
-        .formatted(playedSeeds, scale.seed(), realStorms(), realLength().toMinutes(), scale.seed())
+        .formatted(playedSeeds, realStorms(), realLength().toMinutes())
         .lines()
         .toList();
   }
@@ -74,7 +74,7 @@ public final class StormBench extends RowBenchmark {
       throws IOException, InterruptedException {
     if (rows.contains(VIRTUAL)) {
       System.out.println(VIRTUAL + ":");
-      findings.add(VIRTUAL, VirtualStorms.run(checkout, scale.seed(), playedSeeds));
+      findings.add(VIRTUAL, withFirstSeed(VirtualStorms.run(checkout, scale.seed(), playedSeeds)));
     }
     if (rows.contains(REAL)) {
       System.out.println(REAL + ":");
@@ -83,9 +83,16 @@ public final class StormBench extends RowBenchmark {
         System.out.println("  skipped: " + missing.get());
         findings.skip(REAL, missing.get());
       } else {
-        findings.add(REAL, runRealStorms(checkout));
+        findings.add(REAL, withFirstSeed(runRealStorms(checkout)));
       }
     }
+  }
+
+  /** Adds the first seed to a row, because a later run with another seed may keep the row. */
+  private Map<String, Double> withFirstSeed(Map<String, Double> readings) {
+    Map<String, Double> seeded = new LinkedHashMap<>(readings);
+    seeded.put("first_seed", (double) scale.seed());
+    return seeded;
   }
 
   /** Returns the sums of the storms' readings. */
