@@ -34,7 +34,9 @@ final class EnrollmentScenario implements Scenario {
   }
 
   private static int joinWhileTheFounderIsGone(ScriptedMesh mesh, Digits digits) throws Exception {
-    String token = mesh.operate(2, "token", "create", "--label", "region=eu,us").out().strip();
+    Program created = mesh.operate(2, "token", "create", "--label", "region=eu,us");
+    assertThat(created.err()).contains("rhizome join TOKEN DIR --label region=VALUE");
+    String token = created.out().strip();
     mesh.kill(1);
     int i = mesh.join("a", token, "--label", "region=us");
     awaitServed(mesh, digits, i);

@@ -169,7 +169,8 @@ class MainTest {
       assertThat(ErrorText.of(failure))
           .contains(":" + taken.getLocalPort())
           .contains(
-              "a port is in use: stop the process that uses it, or choose other ports, as in --set");
+              "a port is in use: stop the process that uses it, or choose other ports, as in --set")
+          .contains("http.port=", "api.port=", "mesh.port=");
     }
   }
 }

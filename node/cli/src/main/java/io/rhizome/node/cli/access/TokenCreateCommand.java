@@ -173,7 +173,7 @@ final class TokenCreateCommand implements Callable<Integer> {
   private String labelChoices() {
     return labels.entrySet().stream()
         .filter(label -> label.getValue().contains(","))
-        .map(label -> " --label " + label.getKey() + "=" + label.getValue().replace(',', '|'))
+        .map(label -> " --label " + label.getKey() + "=VALUE")
         .collect(Collectors.joining());
   }
 

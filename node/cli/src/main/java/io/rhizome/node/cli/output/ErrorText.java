@@ -28,7 +28,7 @@ public final class ErrorText {
     if (portInUse(failure)) {
       return failure.getMessage()
           + "; a port is in use: stop the process that uses it, or choose other ports, as in"
-          + " --set api.port=8011 --set mesh.port=7710";
+          + " --set http.port=8010 --set api.port=8011 --set mesh.port=7710";
     }
     if (failure instanceof NoSuchFileException e) {
       return e.getFile() + ": no such file";
