@@ -37,6 +37,12 @@ final class Headlines {
               "while three clients send such passages, relative to that script",
               "×"),
           new Headline(
+              "serve",
+              "beside_documents",
+              "Time to embed those passages",
+              "beside the queries, relative to that script",
+              "×"),
+          new Headline(
               "pool",
               "spread",
               "Time to embed 64 passages at two nodes",
@@ -46,7 +52,7 @@ final class Headlines {
               "faults",
               "gap_kill_ms",
               "Longest pause in answers",
-              "when one of a model's two nodes is killed under load",
+              "when one of two busy nodes that have the model loaded is killed",
               " ms"),
           new Headline(
               "swarm",
