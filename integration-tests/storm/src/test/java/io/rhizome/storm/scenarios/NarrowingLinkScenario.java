@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.simulator.SimUplink;
 import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.Program;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +26,15 @@ final class NarrowingLinkScenario implements Scenario {
   private static final String REQUEST =
       """
       {"inputs": [{"name": "x", "datatype": "FP32", "shape": [1], "data": [1]}]}
+      """;
+  private static final String PIPELINE =
+      """
+      kind: Pipeline
+      name: far
+      spec:
+        site: c
+        source: {mqtt: "mqtt://127.0.0.1:1", topic: far, fields: [x]}
+        steps: [{model: at-5}]
       """;
 
   private final List<CompletableFuture<Void>> requests = new ArrayList<>();
@@ -49,6 +60,7 @@ final class NarrowingLinkScenario implements Scenario {
       long offered = uplink.bytes() - before;
       requests.forEach(CompletableFuture::join);
       placementDoesNotWaitForASilentNode(mesh);
+      pipelineCommandsOutlastASilentSite(mesh);
       uplink.bandwidth(0, Duration.ZERO);
       uplink.delay(Mesh.UPLINK_DELAY);
       uplink.loss(0);
@@ -63,6 +75,22 @@ final class NarrowingLinkScenario implements Scenario {
     assertThat(mesh.operate(1, "placement", "status").out())
         .contains("node-5 takes no copies: unreachable");
     mesh.node(5).program().process().thaw();
+  }
+
+  private static void pipelineCommandsOutlastASilentSite(ScriptedMesh mesh) throws IOException {
+    mesh.apply(1, PIPELINE);
+    mesh.world().pass(Duration.ofSeconds(10));
+    List<Integer> site = List.of(5, 6);
+    site.forEach(i -> mesh.node(i).program().process().freeze());
+
+    Program tail = mesh.mesh().startCommand(mesh.node(1), "pipeline", "tail", "far");
+    assertThat(mesh.operate(1, "pipeline", "status").out()).contains("far", "unowned");
+    mesh.world().pass(Duration.ofSeconds(15));
+    assertThat(tail.isRunning()).as("%s", tail).isTrue();
+    assertThat(tail.err()).contains("waiting: ");
+
+    tail.process().kill();
+    site.forEach(i -> mesh.node(i).program().process().thaw());
   }
 
   private void send(ScriptedMesh mesh, Random random, int seconds) {

@@ -64,18 +64,23 @@ final class PipelineTailCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Waits while the pipeline moves to another node. */
+  /** Waits while the pipeline moves to another node, or while its site is silent. */
   private TailPipelineResponse awaitOwner(NodeClient client, String cursor)
       throws InterruptedException {
     for (boolean warned = false; ; warned = true) {
       try {
         return client.tailPipeline(name, cursor);
       } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+        boolean late = e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED;
+        if (!late && e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
           throw e;
         }
         if (!warned) {
-          warn("waiting: " + e.getStatus().getDescription());
+          warn(
+              "waiting: "
+                  + (late
+                      ? "the pipeline's node does not answer in time"
+                      : e.getStatus().getDescription()));
         }
         Thread.sleep(POLL_MILLIS);
       }

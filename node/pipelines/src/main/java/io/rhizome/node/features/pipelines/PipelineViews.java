@@ -8,6 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetPipelineFrameRequest;
 import io.rhizome.mesh.v1.PipelineFrame;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.text.Excerpt;
@@ -39,9 +40,13 @@ import java.util.stream.Collectors;
 final class PipelineViews {
   private static final Duration LIMIT = Duration.ofSeconds(5);
 
+  /** A call gets more time on a thin link, but commands and the console give up after 10 s. */
+  private static final Duration LIST_LIMIT = Duration.ofSeconds(8);
+
   private final NodeId self;
   private final PeerCalls peers;
   private final Executor blocking;
+  private final NodeRuntime runtime;
   private final PipelineSites sites;
   private final Supplier<SortedMap<String, LocalPipeline>> pipelines;
 
@@ -49,14 +54,13 @@ final class PipelineViews {
   private final Map<String, NodeId> lastOwners = new ConcurrentHashMap<>();
 
   PipelineViews(
-      NodeId self,
-      PeerCalls peers,
-      Executor blocking,
+      PipelinesContext node,
       PipelineSites sites,
       Supplier<SortedMap<String, LocalPipeline>> pipelines) {
-    this.self = self;
-    this.peers = peers;
-    this.blocking = blocking;
+    self = node.id();
+    peers = node.peers();
+    blocking = node.blocking();
+    runtime = node.runtime();
     this.sites = sites;
     this.pipelines = pipelines;
   }
@@ -102,11 +106,14 @@ final class PipelineViews {
   /** A node that does not answer has no part; if it is the owner, the pipeline shows none. */
   private CompletableFuture<ListPipelinesResponse> partOf(
       NodeId node, ListPipelinesRequest request) {
-    return ask(
+    CompletableFuture<ListPipelinesResponse> part =
+        ask(
             node,
             PipelinePeerServiceGrpc.getListMethod(),
             request,
-            () -> CompletableFuture.completedFuture(listOwn(request)))
+            () -> CompletableFuture.completedFuture(listOwn(request)));
+    return runtime
+        .orTimeout(part, LIST_LIMIT)
         .exceptionally(silent -> ListPipelinesResponse.getDefaultInstance());
   }
 

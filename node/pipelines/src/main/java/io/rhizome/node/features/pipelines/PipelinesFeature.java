@@ -28,7 +28,7 @@ public final class PipelinesFeature implements Feature {
   public PipelinesFeature(PipelinesContext node) {
     PipelineSites sites = new PipelineSites(node.membership(), node.routing(), node.names());
     driver = node.shutdown().add(new PipelineDriver(node, sites, seen -> alerts.accept(seen)));
-    views = new PipelineViews(node.id(), node.peers(), node.blocking(), sites, driver::pipelines);
+    views = new PipelineViews(node, sites, driver::pipelines);
     survey = new BacklogSurvey(node, driver);
     handover = new QueueHandover(node, driver, sites, views, survey);
   }
