@@ -181,6 +181,8 @@ final class SparseMembershipTest {
     meter(79, 0);
     meter(0, 79);
     Reachability viaHub = new Reachability.Via(nodes.get(0).id());
+    await(300, () -> askingNodes() > 0);
+    assertThat(needs()).as("the first need").contains(LinkList.Need.ALL);
     await(300, () -> viaHub.equals(nodes.get(79).reachability(nodes.get(40))));
     simulation.run(Duration.ofMinutes(2));
     assertThat(nodes.get(79).reachability(nodes.get(40))).isEqualTo(viaHub);

@@ -95,7 +95,9 @@ final class WayDemand {
     } else if (!hasSoundLink(now, out)) {
       found = hasFasterDetour ? Need.SPEED : Need.NONE;
     }
-    if (found == Need.NEAR && lacksFreeWays && isLarge() && lossCheck.wasMetered()) {
+    // Before its first need, a node has no lists that could show free ways.
+    boolean mayLackFreeWays = lacksFreeWays || !need.isSparse();
+    if (found == Need.NEAR && mayLackFreeWays && isLarge() && lossCheck.wasMetered()) {
       // Every way begins with that link, and its other end answers only this need.
       found = Need.ALL;
     }
