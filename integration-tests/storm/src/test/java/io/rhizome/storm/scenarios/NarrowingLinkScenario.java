@@ -8,7 +8,6 @@ import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.Program;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,19 +76,21 @@ final class NarrowingLinkScenario implements Scenario {
     mesh.node(5).program().process().thaw();
   }
 
-  private static void pipelineCommandsOutlastASilentSite(ScriptedMesh mesh) throws IOException {
+  private static void pipelineCommandsOutlastASilentSite(ScriptedMesh mesh) throws Exception {
     mesh.apply(1, PIPELINE);
     mesh.world().pass(Duration.ofSeconds(10));
     List<Integer> site = List.of(5, 6);
     site.forEach(i -> mesh.node(i).program().process().freeze());
 
     Program tail = mesh.mesh().startCommand(mesh.node(1), "pipeline", "tail", "far");
-    assertThat(mesh.operate(1, "pipeline", "status").out()).contains("far", "unowned");
-    mesh.world().pass(Duration.ofSeconds(15));
+    assertThat(mesh.operate(1, "pipeline", "status").out())
+        .contains("far", "unowned", "does not answer");
+    mesh.eventually(() -> assertThat(tail.err()).contains("waiting: "));
     assertThat(tail.isRunning()).as("%s", tail).isTrue();
-    assertThat(tail.err()).contains("waiting: ");
 
-    tail.process().kill();
+    mesh.node(1).program().process().freeze();
+    assertThat(tail.await(ScriptedMesh.LIMIT).err()).contains("no answer from");
+    mesh.node(1).program().process().thaw();
     site.forEach(i -> mesh.node(i).program().process().thaw());
   }
 

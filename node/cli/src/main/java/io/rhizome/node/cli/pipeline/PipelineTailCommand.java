@@ -75,6 +75,10 @@ final class PipelineTailCommand implements Callable<Integer> {
         if (!late && e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
           throw e;
         }
+        if (late) {
+          // This call fails if the silent node is the one that the command asks.
+          var unused = client.pipelines(name);
+        }
         if (!warned) {
           warn(
               "waiting: "

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -85,7 +86,7 @@ final class PipelineViews {
             .filter(pipeline -> pipeline.spec.source() != null)
             .flatMap(pipeline -> sites.candidates(pipeline.spec).stream())
             .distinct()
-            .map(node -> partOf(node, request))
+            .map(node -> partOf(node, request, selected))
             .toList();
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -103,9 +104,11 @@ final class PipelineViews {
             });
   }
 
-  /** A node that does not answer has no part; if it is the owner, the pipeline shows none. */
+  /**
+   * A node that fails has no part. One that is late is a fault of each pipeline that it may run.
+   */
   private CompletableFuture<ListPipelinesResponse> partOf(
-      NodeId node, ListPipelinesRequest request) {
+      NodeId node, ListPipelinesRequest request, List<LocalPipeline> selected) {
     CompletableFuture<ListPipelinesResponse> part =
         ask(
             node,
@@ -113,8 +116,32 @@ final class PipelineViews {
             request,
             () -> CompletableFuture.completedFuture(listOwn(request)));
     return runtime
-        .orTimeout(part, LIST_LIMIT)
-        .exceptionally(silent -> ListPipelinesResponse.getDefaultInstance());
+        .orTimeout(PeerCalls.convert(part, answer -> answer, failure -> failure), LIST_LIMIT)
+        .exceptionally(
+            failure ->
+                isLate(failure)
+                    ? silenceOf(node, selected)
+                    : ListPipelinesResponse.getDefaultInstance());
+  }
+
+  private static boolean isLate(Throwable failure) {
+    return failure instanceof TimeoutException
+        || Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
+  }
+
+  private ListPipelinesResponse silenceOf(NodeId node, List<LocalPipeline> selected) {
+    ListPipelinesResponse.Builder part = ListPipelinesResponse.newBuilder();
+    for (LocalPipeline pipeline : selected) {
+      if (pipeline.spec.source() != null && sites.candidates(pipeline.spec).contains(node)) {
+        part.addPipelinesBuilder()
+            .setName(pipeline.spec.name())
+            .addFaults(
+                "node "
+                    + node.shortName()
+                    + " does not answer in time, and may run it; ask again, or ask that node");
+      }
+    }
+    return part.build();
   }
 
   private PipelineInfo.Builder merge(LocalPipeline pipeline, List<PipelineInfo> parts) {
