@@ -22,6 +22,8 @@ final class CutOffViewsScenario implements Scenario {
   @Override
   public void play(World world) throws Exception {
     try (ScriptedMesh mesh = ScriptedMesh.found(world, "a", "a", "b", "c")) {
+      // The limit for inference must not end a view.
+      mesh.node(ASKED).set("request.defaultTimeout=100ms");
       mesh.start();
       askAll(mesh).forEach(CompletableFuture::join);
       suspendAndWake(mesh, 3);

@@ -31,8 +31,8 @@ public final class ReportEndpoints {
   }
 
   public void add() {
-    routes.adminGet("reports", routes.observe(this::reports));
-    routes.adminGet("events", routes.observe(this::events));
+    routes.adminGet("reports", routes.observe(ReportHolders.HISTORY_LIMIT, this::reports));
+    routes.adminGet("events", routes.observe(ReportHolders.HISTORY_LIMIT, this::events));
     routes.metricsGet("/metrics/mesh", metrics);
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.request.ports.rest;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -21,6 +22,7 @@ import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ports.grpc.AdminChannels;
 import io.rhizome.text.Excerpt;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -66,6 +68,16 @@ public record RestRoutes(
   /** Returns a service that answers a query for callers who may observe the mesh. */
   public HttpService observe(Function<JsonNode, CompletableFuture<JsonNode>> read) {
     return admin.guarded(Permission.OBSERVE, (ctx, query) -> read.apply(query));
+  }
+
+  /** Like {@link #observe(Function)}, for a query that may wait for peers up to {@code wait}. */
+  public HttpService observe(Duration wait, Function<JsonNode, CompletableFuture<JsonNode>> read) {
+    return admin.guarded(
+        Permission.OBSERVE,
+        (ctx, query) -> {
+          ctx.setRequestTimeout(TimeoutMode.EXTEND, wait);
+          return read.apply(query);
+        });
   }
 
   /** Returns the node that the path names as <code>{node}</code>. */
