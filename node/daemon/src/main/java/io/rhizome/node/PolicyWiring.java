@@ -389,6 +389,7 @@ final class PolicyWiring {
             saved ->
                 store.snapshot().isExcerpt()
                     && store.status().voters().stream().allMatch(saved::isNode),
+            quorum::saveCopy,
             blocking);
     cluster.enrolled.onChange(now -> writer.update());
     cluster.enrolled.watchPolicy(store);

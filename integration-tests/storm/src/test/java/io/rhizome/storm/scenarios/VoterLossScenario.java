@@ -9,6 +9,7 @@ import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -36,7 +37,27 @@ final class VoterLossScenario implements Scenario {
       aLeaderThatIsStoppedHandsOverFirst(mesh, sites);
       theLeaderDiesOnceItHasRemovedTheVoteOfADeadNode(mesh, sites);
       policySurvivesALostInviteeAndAFullRestart(mesh, sites);
+      aFollowerServesAloneAfterACrashJustAfterANewKey(mesh, sites);
     }
+  }
+
+  private static void aFollowerServesAloneAfterACrashJustAfterANewKey(
+      ScriptedMesh mesh, SiteDocuments sites) throws Exception {
+    mesh.awaitVoters(VOTERS);
+    List<Integer> voters = mesh.voters();
+    int follower = mesh.all().stream().filter(i -> !voters.contains(i)).findFirst().orElseThrow();
+    int leader = mesh.leader();
+    sites.write(leader, "followed");
+    sites.awaitAt(List.of(follower), "followed");
+    // The new key changes the enrollments before the follower's next periodic save.
+    mesh.operate(leader, "mesh", "rotate-key");
+    mesh.world().pass(Duration.ofMillis(200));
+    mesh.all().forEach(mesh::kill);
+
+    mesh.node(follower).start();
+    mesh.eventually(() -> mesh.admin(follower, "mesh"));
+    sites.awaitAt(List.of(follower), "followed");
+    mesh.restart(mesh.all().stream().filter(i -> i != follower).toList());
   }
 
   private static void aWriteAtOneNodeReachesAll(ScriptedMesh mesh, SiteDocuments sites)

@@ -19,6 +19,7 @@ public final class EnrollmentsWriter {
   private final EnrollmentFile file;
   private final Supplier<Enrollments> newest;
   private final Predicate<Enrollments> mayLag;
+  private final Runnable saveCopy;
   private final BackgroundTask writing;
   private volatile Enrollments saved;
   private volatile boolean failed;
@@ -31,12 +32,16 @@ public final class EnrollmentsWriter {
    *
    * @param mayLag tests whether the saved enrollments may lack new nodes, because the next start
    *     finds those in an excerpt of policy. Any other change is always written.
+   * @param saveCopy saves the copy of policy. It runs before each write, because a node whose copy
+   *     is older than its enrollments refuses clients until it reaches a voter.
    */
   public EnrollmentsWriter(
       EnrollmentFile file,
       Supplier<Enrollments> newest,
       Predicate<Enrollments> mayLag,
+      Runnable saveCopy,
       Executor blocking) {
+    this.saveCopy = saveCopy;
     this.mayLag = mayLag;
     this.file = file;
     this.newest = newest;
@@ -65,6 +70,7 @@ public final class EnrollmentsWriter {
       deferred = next;
       return;
     }
+    saveCopy.run();
     try {
       file.save(next);
       saved = next;

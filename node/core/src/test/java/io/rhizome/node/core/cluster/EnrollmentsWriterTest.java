@@ -33,7 +33,7 @@ class EnrollmentsWriterTest {
   void retriesAFailedWrite() throws IOException {
     EnrollmentFile file = new EnrollmentFile(StateDirectory.open(directory.resolve("policy")));
     EnrollmentsWriter writer =
-        new EnrollmentsWriter(file, newest::get, saved -> false, Runnable::run);
+        new EnrollmentsWriter(file, newest::get, saved -> false, () -> {}, Runnable::run);
     Path inTheWay = Files.createDirectories(directory.resolve("policy/.admissions.tmp/x"));
     newest.set(version(7));
 
@@ -47,6 +47,25 @@ class EnrollmentsWriterTest {
   }
 
   @Test
+  void savesTheCopyOfPolicyFirst() throws IOException {
+    EnrollmentFile file = new EnrollmentFile(StateDirectory.open(directory.resolve("policy")));
+    AtomicBoolean copyWasFirst = new AtomicBoolean();
+    EnrollmentsWriter writer =
+        new EnrollmentsWriter(
+            file,
+            newest::get,
+            saved -> false,
+            () -> copyWasFirst.set(file.load().isEmpty()),
+            Runnable::run);
+    newest.set(version(7));
+
+    writer.update();
+
+    assertThat(copyWasFirst).isTrue();
+    assertThat(file.load()).isPresent();
+  }
+
+  @Test
   void writesLaterIfTheExecutorRejectsTheTask() throws IOException {
     EnrollmentFile file = new EnrollmentFile(StateDirectory.open(directory.resolve("policy")));
     AtomicBoolean full = new AtomicBoolean(true);
@@ -55,6 +74,7 @@ class EnrollmentsWriterTest {
             file,
             newest::get,
             saved -> false,
+            () -> {},
             task -> {
               if (full.get()) {
                 throw new RejectedExecutionException("4096 tasks wait");

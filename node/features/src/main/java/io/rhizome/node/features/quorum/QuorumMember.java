@@ -30,9 +30,12 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -148,6 +151,20 @@ public final class QuorumMember implements AutoCloseable {
             pauseMillis,
             pauseMillis,
             TimeUnit.MILLISECONDS);
+  }
+
+  /** Saves a follower's copy, and waits for that up to five seconds. A voter has its log. */
+  public void saveCopy() {
+    if (stores.voter() != null) {
+      return;
+    }
+    try {
+      stores.follower().saveNow().get(5, TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
+      log.debug("the copy of policy is not saved yet", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Saves a state that this node's voter is about to show. Blocks. */

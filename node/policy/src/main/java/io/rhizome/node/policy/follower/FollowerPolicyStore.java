@@ -234,6 +234,17 @@ public final class FollowerPolicyStore implements PolicyStore {
     return shown;
   }
 
+  /** Saves what the store shows, ahead of the periodic save. Completes also if that fails. */
+  public CompletableFuture<Void> saveNow() {
+    return CompletableFuture.runAsync(
+        () -> {
+          if (!closed && !saveFailed && hasUnsavedChanges(image())) {
+            save(image());
+          }
+        },
+        this::post);
+  }
+
   private void showDelivered(PolicyImage delivered) throws PolicyException {
     machine.adopt(delivered, image());
     tookImage |= snapshot().lacksFarNodes();

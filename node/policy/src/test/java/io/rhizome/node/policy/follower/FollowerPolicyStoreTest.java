@@ -233,6 +233,20 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
+  void savesAheadOfItsPeriodIfAsked() throws IOException {
+    write(1);
+    FollowerPolicyStore follower = new FollowerPolicyStore(source, saved, thread, () -> 0, random);
+    follower.onVoters(List.of(VOTER));
+    await().until(() -> saved.bytes.length > 0 && follower.snapshot().version() == 1);
+    write(1);
+    await().until(() -> follower.snapshot().version() == 2);
+
+    follower.saveNow().join();
+
+    assertThat(PolicyCodec.followerCopy(saved.bytes).image().snapshot().version()).isEqualTo(2);
+  }
+
+  @Test
   void stopsFollowingIfClosedDuringBackoff() throws IOException {
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(GONE));

@@ -44,7 +44,7 @@ final class LeafAdmissionsTest {
     EnrollmentFile file = new EnrollmentFile(policy);
     file.save(mesh.enrollments());
     EnrollmentsWriter writer =
-        new EnrollmentsWriter(file, mesh::enrollments, saved -> true, Runnable::run);
+        new EnrollmentsWriter(file, mesh::enrollments, saved -> true, () -> {}, Runnable::run);
 
     mesh.join(mesh.token(1), mesh.identity("third"), "node-3");
     writer.update();
