@@ -76,7 +76,7 @@ final class PipelineTailCommand implements Callable<Integer> {
           throw e;
         }
         if (late) {
-          // This call fails if the silent node is the one that the command asks.
+          // The command ends here if the silent node is the one that it asks.
           var unused = client.pipelines(name);
         }
         if (!warned) {

@@ -104,9 +104,7 @@ final class PipelineViews {
             });
   }
 
-  /**
-   * A node that fails has no part. One that is late is a fault of each pipeline that it may run.
-   */
+  /** Asks a node for its part. A late node shows as a fault of each pipeline that it may run. */
   private CompletableFuture<ListPipelinesResponse> partOf(
       NodeId node, ListPipelinesRequest request, List<LocalPipeline> selected) {
     CompletableFuture<ListPipelinesResponse> part =
