@@ -30,7 +30,7 @@
 
   <properties>
     <!-- The version of Rhizome. The program, the scripts and the packages take it from here. -->
-    <revision>0.6.0</revision>
+    <revision>0.7.0-SNAPSHOT</revision>
     <classes.directory>classes</classes.directory>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
