@@ -4,6 +4,8 @@ rule_files:
 # alerting:
 #   alertmanagers:
 #     - static_configs: [{targets: [127.0.0.1:9093]}]
+# If Prometheus runs under a system account on Linux, it needs a key on loopback too. Make one with
+# `rhizome key create prometheus --role viewer`, and add to each job: authorization: {credentials_file: viewer.key}
 scrape_configs:
   # Any one node answers for all sites and regions. List a second one, so that the figures outlast the first.
   - job_name: rhizome-mesh

@@ -122,6 +122,8 @@ spec:
             - {name: RHIZOME_API_ADVERTISE, value: "$(POD_NAME).{{ include "rhizome.peersHost" . }}"}
             - {name: RHIZOME_API_PLAINTEXT, value: "{{ not .Values.tls.enabled }}"}
             - {name: RHIZOME_HTTP_PLAINTEXT, value: "{{ not .Values.tls.enabled }}"}
+            # Clients without keys may call the Service by these names, even if no certificate has them.
+            - {name: RHIZOME_HTTP_CORS_ORIGINS, value: "http://{{ include "rhizome.name" . }}.{{ .Release.Namespace }}:8000,http://{{ include "rhizome.serviceHost" . }}:8000"}
             - {name: RHIZOME_HEAP, value: {{ quote .Values.heap }}}
             {{- include "rhizome.items" .Values.env | indent 12 }}
           ports:

@@ -112,17 +112,51 @@ final class DevicesIT {
         .hasSizeLessThan(3_000);
   }
 
-  /**
-   * A proxy that sends no forwarding header differs from a person's program only by its account.
-   */
+  /** Only its account tells a proxy without forwarding headers from a person's program. */
   @Test
-  void aSystemServiceMayListModelsButNotDeleteThem() throws Exception {
+  void theClientsOfNginxNeedKeysAtBothPortsWithOrWithoutHeaders() throws Exception {
+    String printed = desktop.run("rhizome", "key", "create", "proxied").orThrow().out();
+    Matcher created = Pattern.compile("rzk1\\S+").matcher(printed);
+    assertThat(created.find()).as(printed).isTrue();
+    String key = "-H 'Authorization: Bearer " + created.group() + "' ";
+    String servers =
+        """
+        server { listen 127.0.0.1:%d; location / { proxy_pass http://127.0.0.1:8000; %s } }
+        server { listen 127.0.0.1:%d http2; location / { grpc_pass 127.0.0.1:8001; %s } }
+        """;
+    String header = "_set_header X-Forwarded-For $remote_addr;";
+    runNginx("bare", "user nobody nogroup;", servers.formatted(8100, "", 8101, ""));
+    runNginx(
+        "own",
+        "master_process off;",
+        servers.formatted(8200, "proxy" + header, 8201, "grpc" + header));
+
+    for (int port : new int[] {8100, 8200}) {
+      String models = "http://127.0.0.1:" + port + "/v1/models";
+      Awaitility.await().atMost(LIMIT).until(() -> !status(desktop, models).equals("000"));
+      assertThat(status(desktop, models)).isEqualTo("401");
+      assertThat(status(desktop, key + models)).isEqualTo("200");
+      assertThat(listByGrpc(port + 1, "")).contains("grpc-status: 16", "needs an API key");
+      assertThat(listByGrpc(port + 1, key)).contains("grpc-status: 0");
+    }
+    assertThat(listByGrpc(8001, "")).contains("grpc-status: 0");
+  }
+
+  private static String listByGrpc(int port, String arguments) throws Exception {
+    return shell(
+        desktop,
+        "head -c 5 /dev/zero | curl -s --http2-prior-knowledge -D - -o /dev/null --data-binary @- -H 'Content-Type: application/grpc' -H 'TE: trailers' %shttp://127.0.0.1:%d/inference.GRPCInferenceService/RepositoryIndex"
+            .formatted(arguments, port));
+  }
+
+  @Test
+  void aPersonNeedsNoKeyAndMayDeleteModelsButASystemServiceNeedsOne() throws Exception {
     String curl = " --clear-groups --regid 65534 curl -s -o /dev/null -w '%{http_code}' ";
     String delete = "-X DELETE http://127.0.0.1:8000/api/delete -d '{\"model\":\"none\"}'";
 
     assertThat(shell(desktop, "setpriv --reuid 33" + curl + "http://127.0.0.1:8000/api/tags"))
-        .isEqualTo("200");
-    assertThat(shell(desktop, "setpriv --reuid 33" + curl + delete)).isEqualTo("403");
+        .isEqualTo("401");
+    assertThat(shell(desktop, "setpriv --reuid 33" + curl + delete)).isEqualTo("401");
     assertThat(shell(desktop, "setpriv --reuid 1000" + curl + delete)).isEqualTo("404");
   }
 
@@ -130,14 +164,20 @@ final class DevicesIT {
     String manual = Files.readString(Checkout.find().root().resolve("docs/reference/access.md"));
     Matcher block = Pattern.compile("```nginx\n(.*?)```", Pattern.DOTALL).matcher(manual);
     assertThat(block.find()).isTrue();
-    Path home = desktop.home();
-    Files.writeString(
-        home.resolve("nginx.conf"),
-        "daemon off; master_process off; pid nginx.pid; events {} http { access_log off; %s }"
-            .formatted(block.group(1).replace("/etc/ssl", home.toString())));
     shell(
         desktop,
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ai -keyout ai.key -out ai.pem");
-    desktop.type("/usr/sbin/nginx -e stderr -p " + home + " -c nginx.conf");
+    runNginx(
+        "manual",
+        "master_process off;",
+        block.group(1).replace("/etc/ssl", desktop.home().toString()));
+  }
+
+  private static void runNginx(String name, String settings, String servers) throws IOException {
+    Files.writeString(
+        desktop.home().resolve(name + ".conf"),
+        "daemon off; %s pid %s.pid; events {} http { access_log off; %s }"
+            .formatted(settings, name, servers));
+    desktop.type("/usr/sbin/nginx -e stderr -p %s -c %s.conf".formatted(desktop.home(), name));
   }
 }

@@ -3,7 +3,10 @@ package io.rhizome.node;
 
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.access.CallerAccount;
+import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
@@ -18,11 +21,13 @@ import io.rhizome.node.request.ports.grpc.RelayedCommands;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.node.request.ports.rest.RestServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Wires the public gRPC and HTTP ports. */
 final class ApiWiring {
@@ -61,6 +66,7 @@ final class ApiWiring {
     adminChannels = cluster.shutdown.add(new AdminChannels(cluster.id, cluster.channels::to));
     adminChannels.serve(services, cluster.proofs, cluster.blocking);
     commands = new RelayedCommands(services);
+    cluster.blocking.execute(CallerAccount::prepare);
   }
 
   /** The operators' calls that peers may relay to the mesh port. */
@@ -85,7 +91,10 @@ final class ApiWiring {
             new ApiServer(
                 all,
                 new PortAuthenticator(
-                    policy.access, !config.api().onLoopback(), config.apiTrustsLoopback()),
+                    policy.access,
+                    !config.api().onLoopback(),
+                    config.apiTrustsLoopback(),
+                    localCallers(address -> false)),
                 cluster.proofs,
                 cluster.loops,
                 requests.inFlight,
@@ -110,6 +119,10 @@ final class ApiWiring {
     }
   }
 
+  private LocalCallers localCallers(Predicate<InetAddress> containers) {
+    return new LocalCallers(containers, config.http().trustsProxies(), CallerAccount::of);
+  }
+
   private SslContext apiTls() throws IOException {
     return MeshTls.publicServer(cluster.certificates.of(config.apiCertificate()));
   }
@@ -122,6 +135,7 @@ final class ApiWiring {
                 config.request().defaultTimeout(),
                 config.request().maxBytes(),
                 config.http().corsOrigins(),
+                cluster.certificates::isOwnName,
                 config.http().plaintext()
                     ? null
                     : cluster.certificates.of(config.http().certificate())),
@@ -129,7 +143,10 @@ final class ApiWiring {
                 policy.access,
                 !config.http().onLoopback(),
                 config.http().trustsLoopback(),
-                policy.httpCallers),
+                localCallers(
+                    config.http().containers()
+                        ? new ContainerNetworks(cluster.runtime::nanos)
+                        : address -> false)),
             requests.ingress,
             requests.serving,
             requests.served,

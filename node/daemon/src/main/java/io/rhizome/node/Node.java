@@ -350,7 +350,6 @@ public final class Node implements AutoCloseable {
             cluster.enrolled,
             policy.store(),
             policy.access::isOpen,
-            config.http().proxiedClients().equals("keys"),
             config.allowUpgrades(),
             policy.voterSearch);
     return shutdown.add(
@@ -372,7 +371,6 @@ public final class Node implements AutoCloseable {
     if (problems.isEmpty()) {
       problems.addAll(cluster.certificates.problems());
       problems.addAll(policy.first.problems());
-      policy.httpCallers.problem().ifPresent(problems::add);
       Circuits.Usage relayed = relays.fullest();
       new GrowthLimit(
               ProblemKind.RELAY_FULL,

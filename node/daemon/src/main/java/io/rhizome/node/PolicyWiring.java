@@ -7,14 +7,12 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.access.Access;
-import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.cluster.EnrollmentsWriter;
 import io.rhizome.node.core.cluster.MeshKeys;
 import io.rhizome.node.core.cluster.RevocationNotice;
 import io.rhizome.node.core.cluster.join.AddressCalls;
 import io.rhizome.node.core.cluster.join.MeshKeySeeker;
 import io.rhizome.node.core.cluster.join.VoterSearch;
-import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
 import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
@@ -70,7 +68,6 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -85,9 +82,6 @@ final class PolicyWiring {
   private static final Duration RESERVE_CHECK_PERIOD = Duration.ofSeconds(10);
 
   final Access access;
-
-  /** The callers of the HTTP port that count as programs of this machine. */
-  final LocalCallers httpCallers;
 
   final PolicyRouting routing;
   final FirstPolicy first;
@@ -178,14 +172,6 @@ final class PolicyWiring {
             Access.watching(
                 store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
     access.refuseDeleted(revocations::isDeleted);
-    httpCallers =
-        new LocalCallers(
-            cluster.config.http().containers()
-                ? new ContainerNetworks(cluster.runtime::nanos)
-                : address -> false,
-            LocalCallers.Proxied.valueOf(
-                cluster.config.http().proxiedClients().toUpperCase(Locale.ROOT)),
-            cluster.runtime::nanos);
     routing =
         PolicyRouting.watching(
             store(),

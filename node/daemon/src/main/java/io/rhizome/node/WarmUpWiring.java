@@ -306,7 +306,7 @@ final class WarmUpWiring {
           shutdown.add(
               RestServer.start(
                   FREE_PORT,
-                  new RestServer.Settings(TIMEOUT, MAX_BYTES, List.of(), null),
+                  new RestServer.Settings(TIMEOUT, MAX_BYTES, List.of(), host -> false, null),
                   callers,
                   ingress,
                   serving,

@@ -82,14 +82,13 @@ final class SettingsPage {
                   + " node's own"),
           Map.entry(
               "http.corsOrigins",
-              "allowed browser origins, such as `https://app.example` or `*`; a loopback port"
-                  + " also allows local origins and desktop apps, and rejects all others"),
+              "allowed browser origins, such as `https://app.example` or `*`; clients without keys may also call the node by [their host names](access.md#web-pages)"),
           Map.entry(
               "http.containers",
               "lets this machine's [containers](access.md#containers) call without TLS and without a key"),
           Map.entry(
               "http.proxiedClients",
-              "for clients of a [reverse proxy](access.md#behind-a-reverse-proxy) on this machine: `keys` asks them for API keys, `open` does not, and `warn` does not but reports a problem"),
+              "for clients of a [reverse proxy](access.md#behind-a-reverse-proxy) on this machine: `keys` asks them for API keys at both ports, and `open` does not"),
           Map.entry("http.key", "that certificate's private key; if unset, it is in the same file"),
           Map.entry(
               "http.plaintext",

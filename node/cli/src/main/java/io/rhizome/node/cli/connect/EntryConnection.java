@@ -80,7 +80,10 @@ final class EntryConnection {
   }
 
   private WebClient client(EntryPorts ports, int port, boolean tls) {
-    Endpoint endpoint = Endpoint.of(ports.grpc().endpoint().host(), port);
+    // Without a key, a node refuses host names that it does not know. Only a CA's check needs one.
+    boolean named = !apiKey.isEmpty() || (tls && ports.grpc().key() == null);
+    Endpoint endpoint =
+        Endpoint.of(named ? ports.grpc().endpoint().host() : ports.ip().getHostAddress(), port);
     return WebClient.builder(
             tls ? SessionProtocol.H2 : SessionProtocol.H2C,
             endpoint.hasIpAddr() ? endpoint : endpoint.withIpAddr(ports.ip().getHostAddress()))

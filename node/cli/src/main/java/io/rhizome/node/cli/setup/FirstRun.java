@@ -102,7 +102,6 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   "",
                   ports,
                   List.of(),
-                  true,
                   true)
               .text());
       DirectoryEntries.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);

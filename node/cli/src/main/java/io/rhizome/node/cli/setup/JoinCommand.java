@@ -242,7 +242,6 @@ public final class JoinCommand implements Callable<Integer> {
     return new PairedMachine.Admitted(
         joined.seed(),
         seeds(joinToken, joined),
-        joined.response().getProxiedNeedKeys(),
         !noUpgrades && joined.response().getAllowsUpgrades());
   }
 
@@ -443,7 +442,6 @@ public final class JoinCommand implements Callable<Integer> {
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
             seeds,
-            response.getProxiedNeedKeys(),
             !noUpgrades && response.getAllowsUpgrades())
         .text();
   }

@@ -276,7 +276,6 @@ public final class NewMeshFiles {
             IntStream.rangeClosed(1, Math.min(hosts.size(), MAX_SEEDS))
                 .mapToObj(i -> new Endpoint(hosts.get(i - 1), port(ports.mesh(), i)))
                 .toList(),
-            true,
             true)
         .text();
   }

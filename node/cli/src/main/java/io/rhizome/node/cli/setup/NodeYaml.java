@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * @param advertise the advertised host, and the port for peers if it differs; empty to use the
  *     listen address, or the machine's
  * @param seeds mesh addresses to join through
- * @param proxiedNeedKeys true for a founder, and for a joiner whose admitting node has the setting
- * @param allowsUpgrades the same, for {@code upgrades.allow}
+ * @param allowsUpgrades true for a founder, and for a joiner whose admitting node has {@code
+ *     upgrades.allow}
  */
 record NodeYaml(
     String name,
@@ -31,7 +31,6 @@ record NodeYaml(
     String advertise,
     Ports ports,
     List<Endpoint> seeds,
-    boolean proxiedNeedKeys,
     boolean allowsUpgrades) {
   /** The client address of a paired machine, which also finds its engines and its certificate. */
   static final String PAIRED = "auto";
@@ -131,8 +130,8 @@ record NodeYaml(
           port: %d
           # To turn TLS off:
           # plaintext: true
-          # Makes the clients of a reverse proxy on this machine need API keys.
-          %sproxiedClients: keys
+          # The clients of a reverse proxy on this machine need API keys, at both ports.
+          proxiedClients: keys
           # Origins allowed by CORS; none by default.
           # corsOrigins:
           #   - https://app.example.org
@@ -181,7 +180,6 @@ record NodeYaml(
                 advertise.isEmpty() ? "" : NodeConfig.Listen.parseAdvertised(advertise, 1).host()),
             scalar(clientBind),
             ports.http(),
-            proxiedNeedKeys ? "" : "# ",
             seeds.isEmpty()
                 ? "  []"
                 : seeds.stream()

@@ -37,11 +37,9 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
    *
    * @param seed the address at which the mesh answered
    * @param seeds the addresses for the node's settings
-   * @param proxiedNeedKeys true if the mesh asks the clients of a reverse proxy for keys
    * @param allowsUpgrades true if the admitting node takes upgrades from the mesh
    */
-  public record Admitted(
-      Endpoint seed, List<Endpoint> seeds, boolean proxiedNeedKeys, boolean allowsUpgrades) {}
+  public record Admitted(Endpoint seed, List<Endpoint> seeds, boolean allowsUpgrades) {}
 
   public static PairedMachine ofThisUser(PrintWriter out) {
     return new PairedMachine(UserMesh.ofThisUser(), out);
@@ -96,7 +94,6 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               host,
               FreePorts.choose(ports, FreePorts.USUAL.with(ports)),
               admitted.seeds(),
-              admitted.proxiedNeedKeys(),
               admitted.allowsUpgrades());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
       DirectoryEntries.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);

@@ -41,14 +41,13 @@ class JoinBindingTest {
             host,
             new NodeYaml.Ports(8001, 8000, 7700),
             List.of(seed),
-            false,
             false);
     Path file = Files.writeString(dir.resolve(NodeConfig.FILE), yaml.text());
 
     NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());
 
     assertThat(config.mesh().bind()).isEqualTo(mesh);
-    assertThat(config.http().proxiedClients()).isEqualTo("warn");
+    assertThat(config.http().trustsProxies()).isFalse();
     assertThat(config.allowUpgrades()).isFalse();
     assertThat(List.of(config.api().bind(), config.http().bind())).containsOnly(clients);
     assertThat(List.of(config.apiPlaintext(), config.http().plaintext()))

@@ -184,7 +184,7 @@ class PairedMachineTest {
       throw new JoinClient.RefusedException(
           why, Status.PERMISSION_DENIED.withDescription(why).asRuntimeException());
     }
-    return new PairedMachine.Admitted(SEED, List.of(SEED), true, true);
+    return new PairedMachine.Admitted(SEED, List.of(SEED), true);
   }
 
   private UserMesh mesh() {

@@ -205,7 +205,7 @@ public record NodeConfig(
    *     ({@code https://app.example}, or {@code *} for all); empty for none
    * @param containers {@code http.containers}; whether this machine's containers count as its
    *     programs
-   * @param proxiedClients {@code http.proxiedClients}: warn, keys or open
+   * @param trustsProxies whether {@code http.proxiedClients} is open, for both ports
    */
   public record Http(
       String bind,
@@ -215,7 +215,7 @@ public record NodeConfig(
       @Nullable PemFiles certificate,
       List<String> corsOrigins,
       boolean containers,
-      String proxiedClients) {
+      boolean trustsProxies) {
     public Http {
       corsOrigins = List.copyOf(corsOrigins);
     }
@@ -519,7 +519,8 @@ public record NodeConfig(
             ORIGIN.asMatchPredicate(),
             "a list of origins such as https://app.example, or *"),
         containers(settings),
-        settings.choice("http.proxiedClients", List.of("warn", "keys", "open")));
+        // Settings of release 0.6 may say warn.
+        settings.choice("http.proxiedClients", List.of("keys", "open"), "warn").equals("open"));
   }
 
   private static boolean containers(Settings settings) {

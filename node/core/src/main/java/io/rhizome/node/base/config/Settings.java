@@ -227,14 +227,17 @@ final class Settings {
     return shift >= 0 && amount <= Long.MAX_VALUE >> shift ? amount << shift : null;
   }
 
-  /** Reads one of the choices. The first is the default. */
-  String choice(String key, List<String> choices) {
+  /** Reads one of the choices. The first is the default, which {@code retired} values mean too. */
+  String choice(String key, List<String> choices, String... retired) {
     return value(
         key,
         choices.get(0),
         choices.get(0),
         "one of " + String.join(", ", choices),
-        text -> choices.contains(text) ? text : null);
+        text ->
+            choices.contains(text)
+                ? text
+                : List.of(retired).contains(text) ? choices.get(0) : null);
   }
 
   /** A device for models; {@code auto} if the key is absent. */

@@ -88,9 +88,6 @@ public enum ProblemKind {
   PROXY_FAILING(
       Severity.WARNING,
       "the node reaches its voters neither directly nor through its [proxy](outbound.md#nodes-behind-a-proxy)"),
-  PROXY_OPEN(
-      Severity.WARNING,
-      "in the last hour, a client without an API key came through a [reverse proxy](access.md#behind-a-reverse-proxy) on the node's machine"),
   POWER_UNKNOWN(Severity.INFO, "the site has a power budget, and the node no sensor"),
   LIMIT_NEAR(
       Severity.WARNING,

@@ -9,9 +9,25 @@ public final class ProxiedAddress extends SocketAddress {
   private static final long serialVersionUID = 1L;
 
   private final InetSocketAddress proxy;
+  private final boolean presumed;
 
+  /** Creates the address of a proxy that has sent a forwarding header. */
   public ProxiedAddress(InetSocketAddress proxy) {
+    this(proxy, false);
+  }
+
+  private ProxiedAddress(InetSocketAddress proxy, boolean presumed) {
     this.proxy = proxy;
+    this.presumed = presumed;
+  }
+
+  /** Returns the address of a system service, which may be a proxy that sends no such header. */
+  static ProxiedAddress ofService(InetSocketAddress service) {
+    return new ProxiedAddress(service, true);
+  }
+
+  boolean isPresumed() {
+    return presumed;
   }
 
   public InetSocketAddress proxy() {

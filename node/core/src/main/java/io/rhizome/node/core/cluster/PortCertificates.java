@@ -207,6 +207,21 @@ public final class PortCertificates {
     return made;
   }
 
+  /** Returns whether this node advertises a host name, or has a certificate for it. */
+  public boolean isOwnName(String host) {
+    String name = HostNames.comparable(host).orElse(null);
+    if (name == null) {
+      return false;
+    }
+    String wildcard = name.replaceFirst("^[^.]*", "*");
+    return hosts().stream().anyMatch(name::equalsIgnoreCase)
+        || ownSource.isCertified(name)
+        || used.stream()
+            .map(shown -> (X509Certificate) shown.get().forName(name).getCertificate())
+            .anyMatch(
+                shown -> HostNames.includes(shown, name) || HostNames.includes(shown, wildcard));
+  }
+
   private List<String> hosts() {
     return Stream.concat(
             Stream.of(advertisement.api().host(), advertisement.mesh().host()),

@@ -8,6 +8,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.text.ConfigException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +23,16 @@ class NodeConfigTest {
   private static final SortedMap<String, String> NO_FLAGS = new TreeMap<>();
 
   @TempDir Path dir;
+
+  @Test
+  void asksAProxysClientsForKeysAlsoIfTheSettingsStillSayWarn() throws IOException {
+    Path file = dir.resolve(NodeConfig.FILE);
+    for (String value : List.of("warn", "keys", "open")) {
+      Files.writeString(file, "http: {proxiedClients: %s}\n".formatted(value));
+      NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());
+      assertThat(config.http().trustsProxies()).as(value).isEqualTo(value.equals("open"));
+    }
+  }
 
   @Test
   void pinsTheDefaults() throws Exception {
@@ -41,7 +52,7 @@ class NodeConfigTest {
                 0,
                 null,
                 false,
-                new NodeConfig.Http("127.0.0.1", 8000, true, false, null, List.of(), false, "warn"),
+                new NodeConfig.Http("127.0.0.1", 8000, true, false, null, List.of(), false, false),
                 List.of(),
                 NodeConfig.Discover.AUTO,
                 "",
@@ -163,7 +174,7 @@ class NodeConfigTest {
                         dir.resolve("/etc/both.pem"), dir.resolve("/etc/both.pem")),
                     List.of("https://app.example", "http://localhost:3000"),
                     false,
-                    "warn"),
+                    false),
                 List.of(new Endpoint("127.0.0.1", 7700), new Endpoint("::1", 7701)),
                 NodeConfig.Discover.MDNS,
                 "hall-1",

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class LocalCallersTest {
@@ -15,45 +15,44 @@ class LocalCallersTest {
   private static final InetSocketAddress CONTAINER = address("172.17.0.2");
   private static final InetSocketAddress LAN = address("192.168.1.7");
 
-  private long nowNanos;
-
   private static InetSocketAddress address(String host) {
     return new InetSocketAddress(NetUtil.createInetAddressFromIpAddressString(host), 1);
   }
 
-  private LocalCallers callers(LocalCallers.Proxied proxied) {
-    return new LocalCallers(CONTAINER.getAddress()::equals, proxied, () -> nowNanos);
+  private static LocalCallers callers(boolean trustsProxies, CallerAccount account) {
+    return new LocalCallers(
+        CONTAINER.getAddress()::equals, trustsProxies, (client, server) -> account);
   }
 
   @Test
   void asksTheClientsOfAProxyOnLoopbackOrInAContainerForKeys() throws AccessException {
-    LocalCallers callers = callers(LocalCallers.Proxied.KEYS);
+    LocalCallers callers = callers(false, CallerAccount.PERSON);
     for (InetSocketAddress local : List.of(LOOPBACK, CONTAINER)) {
       callers.checkKeyless(local);
       assertThat(callers.includes(local)).isTrue();
       assertThat(callers.includes(new ProxiedAddress(local))).isFalse();
       assertThatThrownBy(() -> callers.checkKeyless(new ProxiedAddress(local)))
-          .hasMessageContaining("needs an API key");
+          .hasMessageStartingWith("a call through a proxy needs an API key");
     }
     assertThat(callers.includes(LAN)).isFalse();
   }
 
   @Test
-  void anOlderNodeLetsThemInAndReportsThatForAnHour() throws AccessException {
-    LocalCallers callers = callers(LocalCallers.Proxied.WARN);
-    callers.checkKeyless(LOOPBACK);
-    callers.checkKeyless(new ProxiedAddress(LAN));
-    assertThat(callers.problem()).isEmpty();
-    callers.checkKeyless(new ProxiedAddress(LOOPBACK));
-    assertThat(callers.problem().orElseThrow().kind()).isEqualTo("proxy-open");
-    nowNanos += TimeUnit.HOURS.toNanos(1);
-    assertThat(callers.problem()).isEmpty();
+  void takesOnlyASystemServiceOnLoopbackForAProxy() {
+    LocalCallers callers = callers(false, CallerAccount.SERVICE);
+    assertThatThrownBy(() -> callers.checkKeyless(callers.sourceOf(LOOPBACK, LOOPBACK)))
+        .hasMessageContainingAll("a system service", "rhizome key create", "http.proxiedClients");
+    assertThat(callers.sourceOf(CONTAINER, LAN)).isEqualTo(CONTAINER);
+    for (CallerAccount account : EnumSet.complementOf(EnumSet.of(CallerAccount.SERVICE))) {
+      assertThat(callers(false, account).sourceOf(LOOPBACK, LOOPBACK)).isEqualTo(LOOPBACK);
+    }
   }
 
   @Test
-  void aProxyThatChecksItsClientsIsNoProblem() throws AccessException {
-    LocalCallers callers = callers(LocalCallers.Proxied.OPEN);
-    callers.checkKeyless(new ProxiedAddress(LOOPBACK));
-    assertThat(callers.problem()).isEmpty();
+  void letsInTheClientsOfAProxyThatChecksThemItself() {
+    LocalCallers callers = callers(true, CallerAccount.SERVICE);
+    assertThat(callers.needsKey(new ProxiedAddress(LOOPBACK))).isFalse();
+    assertThat(callers.includes(new ProxiedAddress(LOOPBACK))).isTrue();
+    assertThat(callers.includes(callers.sourceOf(LOOPBACK, LOOPBACK))).isTrue();
   }
 }

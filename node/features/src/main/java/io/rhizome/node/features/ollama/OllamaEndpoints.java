@@ -13,6 +13,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.core.access.CallerAccount;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.request.api.ApiErrors;
@@ -44,15 +45,12 @@ public final class OllamaEndpoints {
   }
 
   public void add() {
-    add(HttpMethod.POST, "/api/pull", "rhizome model pull MODEL --on MACHINE", this::parsePull);
+    add(HttpMethod.POST, "/api/pull", "rhizome model pull MODEL --on MACHINE", this::pull);
     add(
         HttpMethod.DELETE,
         "/api/delete",
         "rhizome model rm MODEL --on MACHINE",
-        (ctx, body) -> {
-          String name = model(body);
-          return () -> answer(models.get().removeOnThisMachine(name), "");
-        });
+        (ctx, body) -> answer(models.get().removeOnThisMachine(model(body)), ""));
     add(
         HttpMethod.POST,
         "/api/copy",
@@ -60,18 +58,15 @@ public final class OllamaEndpoints {
         (ctx, body) -> {
           String source = text(body, "source");
           String destination = text(body, "destination");
-          return () -> answer(models.get().addName(source, destination), "");
+          return answer(models.get().addName(source, destination), "");
         });
   }
 
-  /**
-   * Adds a route. Its {@code parser} reads the body, and returns the operation without starting it.
-   */
   private void add(
       HttpMethod method,
       String path,
       String ofOperators,
-      BiFunction<ServiceRequestContext, JsonNode, Supplier<HttpResponse>> parser) {
+      BiFunction<ServiceRequestContext, JsonNode, HttpResponse> operation) {
     ServingError refusal =
         new ServingError(
             ErrorCode.FORBIDDEN,
@@ -84,33 +79,21 @@ public final class OllamaEndpoints {
                 .responding(
                     Permission.CONTROL,
                     (ctx, body) ->
-                        RestGuard.isOnThisMachine(ctx)
-                            ? runUnlessOfService(ctx, parser.apply(ctx, body), refusal)
+                        RestGuard.isOnThisMachine(ctx) && isOfPerson(ctx)
+                            ? operation.apply(ctx, body)
                             : RestErrors.respond(refusal)));
   }
 
-  private HttpResponse runUnlessOfService(
-      ServiceRequestContext ctx, Supplier<HttpResponse> operation, ServingError refusal) {
-    return HttpResponse.of(
-        CompletableFuture.supplyAsync(
-                () ->
-                    CallerAccounts.OF_THIS_PROCESS.admits(ctx.remoteAddress(), ctx.localAddress()),
-                routes.blocking())
-            .thenApplyAsync(
-                admitted -> admitted ? operation.get() : RestErrors.respond(refusal),
-                ctx.eventLoop())
-            .exceptionally(failure -> RestErrors.respond(errorOf(failure))));
+  /** Only Linux tells the account of a caller, so every account counts on other systems. */
+  private static boolean isOfPerson(ServiceRequestContext ctx) {
+    return !System.getProperty("os.name", "").equals("Linux")
+        || CallerAccount.of(ctx.remoteAddress(), ctx.localAddress()) == CallerAccount.PERSON;
   }
 
-  private Supplier<HttpResponse> parsePull(ServiceRequestContext ctx, JsonNode body) {
+  private HttpResponse pull(ServiceRequestContext ctx, JsonNode body) {
     String name = model(body);
     boolean streams = body.path("stream").asBoolean(true);
     boolean insecure = body.path("insecure").asBoolean();
-    return () -> pull(ctx, name, insecure, streams);
-  }
-
-  private HttpResponse pull(
-      ServiceRequestContext ctx, String name, boolean insecure, boolean streams) {
     ctx.clearRequestTimeout();
     PullStream stream = new PullStream();
     CompletableFuture<Void> pull =

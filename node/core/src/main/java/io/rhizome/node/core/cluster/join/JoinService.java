@@ -45,7 +45,6 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final PolicyEnrolledMembers enrolled;
   private final PolicyStore store;
   private final BooleanSupplier clientsOpen;
-  private final boolean proxiedNeedKeys;
   private final boolean allowsUpgrades;
   private final VoterSearch voters;
 
@@ -54,12 +53,10 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       PolicyEnrolledMembers enrolled,
       PolicyStore store,
       BooleanSupplier clientsOpen,
-      boolean proxiedNeedKeys,
       boolean allowsUpgrades,
       VoterSearch voters) {
     this.voters = voters;
     this.clientsOpen = clientsOpen;
-    this.proxiedNeedKeys = proxiedNeedKeys;
     this.allowsUpgrades = allowsUpgrades;
     this.handler = handler;
     this.enrolled = enrolled;
@@ -129,7 +126,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
         JoinResponse.newBuilder()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
-            .setProxiedNeedKeys(proxiedNeedKeys)
+            .setProxiedNeedKeys(true)
             .setAllowsUpgrades(allowsUpgrades)
             .setAdmissions(ByteString.copyFrom(admissions));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));

@@ -241,7 +241,8 @@ final class RestFixture implements AutoCloseable {
       server =
           RestServer.start(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-              new RestServer.Settings(portTimeout, MAX_BYTES, List.of("https://app.example"), null),
+              new RestServer.Settings(
+                  portTimeout, MAX_BYTES, List.of("https://app.example"), host -> false, null),
               new PortAuthenticator(access, false),
               ingress,
               serving,

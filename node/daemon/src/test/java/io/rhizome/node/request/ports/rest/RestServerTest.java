@@ -336,8 +336,8 @@ class RestServerTest {
   }
 
   /**
-   * Threat model: a caller of an open port cannot "call a loopback REST port from another site's
-   * web page".
+   * Threat model: a caller of an open port cannot "call the REST port from another site's web
+   * page".
    */
   @Test
   void rejectsForeignOriginsAndHostsOnALoopbackPort() throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.grpc;
 
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -9,17 +10,23 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.ClientCredentials;
 import io.rhizome.node.core.access.KeyText;
+import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.core.access.ProxiedAddress;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.request.serving.reply.ServingError;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +46,12 @@ public final class AccessGuard implements ServerInterceptor {
 
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> API_KEY = key("x-api-key");
+
+  private static final List<Metadata.Key<String>> PROXY_HEADERS =
+      LocalCallers.PROXY_HEADERS.stream().map(AccessGuard::key).toList();
+
+  /** The source of a connection's calls, unless they have a forwarding header. */
+  private static final Attributes.Key<SocketAddress> SOURCE = Attributes.Key.create("source");
 
   private final PortAuthenticator authenticator;
   private final MethodPermissions permissions;
@@ -66,7 +79,7 @@ public final class AccessGuard implements ServerInterceptor {
     ClientCredentials credentials =
         new ClientCredentials(
             authenticator,
-            call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+            source(call.getAttributes(), headers),
             KeyText.fromHeaders(headers.get(AUTHORIZATION), headers.get(API_KEY)),
             certificate(call));
     Caller caller;
@@ -85,6 +98,34 @@ public final class AccessGuard implements ServerInterceptor {
         call,
         headers,
         unary ? next : ReauthorizedCall.around(next, credentials, permission.get()));
+  }
+
+  /** Returns the filter that finds the source of each new connection. */
+  ServerTransportFilter sourceFilter() {
+    return new ServerTransportFilter() {
+      @Override
+      public Attributes transportReady(Attributes connection) {
+        return connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress client
+                && connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)
+                    instanceof InetSocketAddress server
+            ? connection.toBuilder()
+                .set(SOURCE, authenticator.local().sourceOf(client, server))
+                .build()
+            : connection;
+      }
+    };
+  }
+
+  /** Returns a call's source: a {@link ProxiedAddress} if a reverse proxy has passed it on. */
+  private static @Nullable SocketAddress source(Attributes connection, Metadata headers) {
+    SocketAddress peer = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    for (Metadata.Key<String> name : PROXY_HEADERS) {
+      if (headers.containsKey(name) && peer instanceof InetSocketAddress proxy) {
+        return new ProxiedAddress(proxy);
+      }
+    }
+    SocketAddress source = connection.get(SOURCE);
+    return source == null ? peer : source;
   }
 
   /** Returns the hash of the client certificate's public key; null without a certificate. */

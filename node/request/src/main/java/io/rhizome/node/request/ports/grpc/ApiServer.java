@@ -55,6 +55,7 @@ public final class ApiServer implements AutoCloseable {
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<ServerServiceDefinition> services;
   private final MethodPermissions permissions;
+  private final AccessGuard guard;
   private final EventLoops loops;
   private final BlockingCalls blockingCalls;
   private final int maxMessageBytes;
@@ -89,7 +90,7 @@ public final class ApiServer implements AutoCloseable {
     all.add(open(olderReflection()));
     this.permissions =
         all.stream().map(PublicService::permissions).reduce(MethodPermissions::and).orElseThrow();
-    AccessGuard guard = new AccessGuard(authenticator, proofs, permissions);
+    this.guard = new AccessGuard(authenticator, proofs, permissions);
     CallLimits limits =
         new CallLimits(loops::timers, method -> arrivalNanos(method, requests.arrivalNanos()));
     this.services =
@@ -169,6 +170,7 @@ public final class ApiServer implements AutoCloseable {
             .channelFactory(() -> connections.onGrpc(loops.newServerChannel(), HANDSHAKE_SILENCE))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
+            .addTransportFilter(guard.sourceFilter())
             .directExecutor()
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
             .maxInboundMessageSize(maxMessageBytes)

@@ -11,14 +11,13 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
-import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
-import java.util.List;
+import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -55,19 +54,25 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
     this.errors = errors;
   }
 
-  /**
-   * Guards all services of a node's server.
-   *
-   * @param origins {@code http.corsOrigins}; {@code *} stands for all
-   * @param loopback whether callers on loopback need no key at this port
-   */
-  static void addTo(
-      ServerBuilder server, List<String> origins, boolean loopback, LocalCallers callers) {
+  /** Guards all services of a node's server. */
+  static void addTo(ServerBuilder server, RestServer.Settings settings, PortAuthenticator port) {
+    boolean loopback = port.trustsLoopback() || !port.keysByDefault();
     new OriginGuard(
-            PageRules.ofNode(origins, loopback),
-            ctx -> loopback && callers.includes(RestGuard.source(ctx)),
+            PageRules.ofNode(settings.corsOrigins(), loopback, settings.ownNames()),
+            ctx -> needsNoKey(ctx, loopback, port),
             RestErrors::respond)
         .decorate(server);
+  }
+
+  /** A caller of an open port that shows a key gets in only by that key, so it needs no check. */
+  private static boolean needsNoKey(
+      ServiceRequestContext ctx, boolean loopback, PortAuthenticator port) {
+    SocketAddress source = RestGuard.source(ctx, port.local());
+    return loopback
+        ? port.local().includes(source)
+        : port.access().isOpen()
+            && !port.local().needsKey(source)
+            && RestGuard.keyIn(ctx.request().headers()) == null;
   }
 
   /** Guards all services of {@code connect}, at which no caller needs a key. */
@@ -115,8 +120,13 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
       return rules.gateway()
           ? "this endpoint is not called %s; call it by its IP address or as localhost, or pass --allow-host"
               .formatted(Excerpt.of(authority))
-          : "no node is called %s here; call it as localhost or 127.0.0.1, or name the origin in http.corsOrigins"
-              .formatted(Excerpt.of(authority));
+          : "no node is called %s here; call it %s, or add %s to its setting http.corsOrigins"
+              .formatted(
+                  Excerpt.of(authority),
+                  rules.localApps()
+                      ? "as localhost or 127.0.0.1"
+                      : "by its IP address or with an API key",
+                  Excerpt.of(ctx.request().scheme() + "://" + authority));
     }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     if (origin == null) {
@@ -129,7 +139,9 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
     // The console's own scripts name the origin of their page.
     boolean allowed =
         keyless
-            ? rules.allowsOrigin(origin) || origin.equalsIgnoreCase("http://" + authority)
+            ? rules.allowsOrigin(origin)
+                || origin.equalsIgnoreCase("http://" + authority)
+                || origin.equalsIgnoreCase("https://" + authority)
             : rules.isNamed(origin)
                 || !headers.contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD);
     return allowed ? null : refusal(origin);

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,29 +17,45 @@ import org.jspecify.annotations.Nullable;
  * rebound to this machine is known by that name. Immutable.
  *
  * @param origins the origins that the owner has named; {@code *} stands for all
- * @param hosts the further names of the port, in lower case
+ * @param hosts accepts the further names of the port, in lower case
  * @param localApps whether all may call that Ollama allows by default: pages of this machine, and
  *     desktop apps
  * @param gateway true for {@code connect}. It answers at each of its addresses, and refuses also
  *     the images and scripts of other sites, because it would add its key to them.
  */
 public record PageRules(
-    List<String> origins, List<String> hosts, boolean localApps, boolean gateway) {
+    List<String> origins, Predicate<String> hosts, boolean localApps, boolean gateway) {
   /** The schemes of Electron, Tauri and VS Code, as in Ollama 0.24. No web page can have one. */
   private static final Pattern APP =
       Pattern.compile("(app|file|tauri|vscode-webview|vscode-file)://.*", Pattern.CASE_INSENSITIVE);
 
-  /** Returns the rules of a node with these {@code http.corsOrigins}. */
-  static PageRules ofNode(List<String> origins, boolean localApps) {
-    List<String> hosts =
-        origins.stream().flatMap(origin -> Stream.ofNullable(host(origin))).toList();
-    return new PageRules(List.copyOf(origins), hosts, localApps, false);
+  /** The names that nobody can register: single labels, and the domains of private networks. */
+  private static final Pattern PRIVATE_NAME =
+      Pattern.compile("[^.]+|.*\\.(local|internal|home\\.arpa|lan|svc)\\.?");
+
+  /**
+   * Returns the rules of a node with these {@code http.corsOrigins}.
+   *
+   * @param loopback true if only this machine's programs need no key. Otherwise the network's
+   *     clients call the port by its addresses, by {@code ownNames} or by private names.
+   */
+  static PageRules ofNode(List<String> origins, boolean loopback, Predicate<String> ownNames) {
+    Predicate<String> named =
+        origins.stream().flatMap(origin -> Stream.ofNullable(host(origin))).toList()::contains;
+    return new PageRules(
+        List.copyOf(origins),
+        loopback ? named : named.or(PRIVATE_NAME.asMatchPredicate()).or(ownNames),
+        loopback,
+        false);
   }
 
   /** Returns the rules of {@code connect}. The names of hosts may have a port. */
   public static PageRules ofGateway(List<String> origins, List<String> hosts, boolean localApps) {
     return new PageRules(
-        List.copyOf(origins), hosts.stream().map(PageRules::withoutPort).toList(), localApps, true);
+        List.copyOf(origins),
+        hosts.stream().map(PageRules::withoutPort).toList()::contains,
+        localApps,
+        true);
   }
 
   /**
@@ -70,8 +87,8 @@ public record PageRules(
     String host = withoutPort(authority);
     return origins.contains("*")
         || isLoopback(host)
-        || hosts.contains(host)
-        || (gateway && NetUtil.createInetAddressFromIpAddressString(host) != null);
+        || hosts.test(host)
+        || ((gateway || !localApps) && NetUtil.createInetAddressFromIpAddressString(host) != null);
   }
 
   /**

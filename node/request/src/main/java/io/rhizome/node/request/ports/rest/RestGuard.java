@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.StatusRuntimeException;
+import io.netty.channel.Channel;
 import io.netty.util.AsciiString;
 import io.netty.util.AttributeKey;
 import io.rhizome.node.base.memory.InFlightBytes;
@@ -13,6 +14,7 @@ import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.ClientCredentials;
 import io.rhizome.node.core.access.KeyText;
+import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.access.ProxiedAddress;
@@ -24,7 +26,6 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Authorizes HTTP requests before their bodies are read. */
@@ -33,10 +34,11 @@ public final class RestGuard {
   static final AsciiString API_KEY = AsciiString.cached("x-api-key");
 
   private static final List<AsciiString> PROXY_HEADERS =
-      Stream.of(
-              "forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip")
-          .map(AsciiString::cached)
-          .toList();
+      LocalCallers.PROXY_HEADERS.stream().map(AsciiString::cached).toList();
+
+  /** The source of a connection's requests, unless they have a forwarding header. */
+  private static final AttributeKey<SocketAddress> SOURCE =
+      AttributeKey.valueOf(RestGuard.class, "SOURCE");
 
   private static final AttributeKey<Caller> CALLER =
       AttributeKey.valueOf(RestGuard.class, "CALLER");
@@ -90,13 +92,16 @@ public final class RestGuard {
 
   /** Returns the credentials in a request's headers, unchecked. */
   ClientCredentials credentials(ServiceRequestContext ctx, RequestHeaders headers) {
-    return credentials(
-        ctx, KeyText.fromHeaders(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)));
+    return credentials(ctx, keyIn(headers));
+  }
+
+  static @Nullable String keyIn(RequestHeaders headers) {
+    return KeyText.fromHeaders(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY));
   }
 
   /** Returns the credentials of a client that showed this key, unchecked. */
   ClientCredentials credentials(ServiceRequestContext ctx, @Nullable String key) {
-    return new ClientCredentials(authenticator, source(ctx), key, null);
+    return new ClientCredentials(authenticator, source(ctx, authenticator.local()), key, null);
   }
 
   /** Returns the credentials of an authorized request. */
@@ -115,18 +120,26 @@ public final class RestGuard {
     return PageRules.isOfLocalApp(headers.get(HttpHeaderNames.ORIGIN), headers.authority())
         && (port.trustsLoopback() || !port.keysByDefault())
         && caller(ctx).role() == null
-        && PortAuthenticator.isLoopback(source(ctx));
+        && PortAuthenticator.isLoopback(source(ctx, port.local()));
   }
 
   /** Returns a request's source: a {@link ProxiedAddress} if a reverse proxy has passed it on. */
-  static SocketAddress source(ServiceRequestContext ctx) {
+  static SocketAddress source(ServiceRequestContext ctx, LocalCallers callers) {
     RequestHeaders headers = ctx.request().headers();
     for (AsciiString name : PROXY_HEADERS) {
       if (headers.contains(name)) {
         return new ProxiedAddress(ctx.remoteAddress());
       }
     }
-    return ctx.remoteAddress();
+    Channel connection = ctx.log().partial().channel();
+    SocketAddress source = connection == null ? null : connection.attr(SOURCE).get();
+    if (source == null) {
+      source = callers.sourceOf(ctx.remoteAddress(), ctx.localAddress());
+      if (connection != null) {
+        connection.attr(SOURCE).set(source);
+      }
+    }
+    return source;
   }
 
   /** Returns the caller of an authorized request. */

@@ -48,6 +48,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -73,12 +74,14 @@ public final class RestServer implements AutoCloseable {
    * @param defaultTimeout the timeout for requests without a deadline
    * @param maxBytes the maximum body size after decompression
    * @param corsOrigins the allowed browser origins, {@code *} for all
+   * @param ownNames accepts the host names of this node, in lower case
    * @param tls supplies the certificate for each connection; null for plaintext
    */
   public record Settings(
       Duration defaultTimeout,
       int maxBytes,
       List<String> corsOrigins,
+      Predicate<String> ownNames,
       @Nullable Supplier<ShownCertificates> tls) {
     public Settings {
       corsOrigins = List.copyOf(corsOrigins);
@@ -194,11 +197,7 @@ public final class RestServer implements AutoCloseable {
             blocking);
     features.forEach(feature -> feature.accept(routes));
     routes.metricsGet("/metrics", () -> CompletableFuture.supplyAsync(metrics, blocking));
-    OriginGuard.addTo(
-        builder,
-        settings.corsOrigins(),
-        PortAuthenticator.isLoopback(address) || authenticator.trustsLoopback(),
-        authenticator.local());
+    OriginGuard.addTo(builder, settings, authenticator);
     AtomicBoolean draining = new AtomicBoolean();
     builder.decorator(
         (delegate, ctx, request) -> {

@@ -10,7 +10,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PageRulesTest {
   private final List<PageRules> atHome =
-      List.of(PageRules.ofNode(List.of(), true), PageRules.ofGateway(List.of(), List.of(), true));
+      List.of(
+          PageRules.ofNode(List.of(), true, host -> false),
+          PageRules.ofGateway(List.of(), List.of(), true));
 
   @Test
   void takesNoOtherSiteOrHostForALocalApp() {
