@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.connect;
 
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.Server;
@@ -10,7 +9,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.request.api.ApiErrors;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.ports.rest.ContentGuard;
 import io.rhizome.node.request.ports.rest.OriginGuard;
 import io.rhizome.node.request.ports.rest.PageRules;
@@ -20,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -98,16 +97,23 @@ final class LocalEndpoint implements AutoCloseable {
     if (length >= 0 && !reserve(held, length)) {
       return PassedRequest.send(entries, keptBytes, ctx, request, null);
     }
-    HttpRequest counted = length >= 0 ? request : request.peekData(data -> count(held, data));
+    BodyOfUnknownLength.Sender sender =
+        (passed, body) -> PassedRequest.send(entries, keptBytes, ctx, passed, body);
+    CompletableFuture<HttpResponse> sent =
+        length >= 0
+            ? request.aggregate().thenApply(whole -> sender.send(request, whole.content().array()))
+            : BodyOfUnknownLength.send(
+                request,
+                ctx.eventLoop(),
+                more -> held.get() + more <= MAX_BODY_BYTES && reserve(held, more),
+                sender);
     return HttpResponse.of(
-        counted
-            .aggregate()
-            .handle(
-                (whole, failure) ->
-                    whole != null
-                        ? PassedRequest.send(
-                            entries, keptBytes, ctx, request, whole.content().array())
-                        : LocalErrors.response(ctx, errorOf(failure))));
+        sent.exceptionally(
+            failure ->
+                LocalErrors.response(
+                    ctx,
+                    new ServingError(
+                        ErrorCode.CANCELLED, "the request ended before its body was read"))));
   }
 
   private boolean reserve(AtomicLong held, long bytes) {
@@ -117,26 +123,6 @@ final class LocalEndpoint implements AutoCloseable {
     }
     held.addAndGet(bytes);
     return true;
-  }
-
-  private void count(AtomicLong held, HttpData data) {
-    if (held.get() + data.length() > MAX_BODY_BYTES) {
-      throw new CompletionException(
-          new RefusedException(
-              ErrorCode.TOO_LARGE,
-              "rhizome connect takes 17 MiB of a body without Content-Length; send that header"));
-    }
-    if (!reserve(held, data.length())) {
-      throw new CompletionException(
-          new RefusedException(
-              ErrorCode.OVERLOADED, "rhizome connect holds 64 MiB of requests; try again shortly"));
-    }
-  }
-
-  private static ServingError errorOf(Throwable failure) {
-    return ApiErrors.unwrap(failure) instanceof RefusedException refused
-        ? refused.error()
-        : new ServingError(ErrorCode.CANCELLED, "the request ended before its body was read");
   }
 
   @Override

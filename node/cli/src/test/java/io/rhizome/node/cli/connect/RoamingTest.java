@@ -11,6 +11,8 @@ import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpRequestWriter;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
@@ -33,7 +35,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -306,6 +310,18 @@ final class RoamingTest {
     assertThat(client.post("/v2/models/big/infer", new byte[20 << 20]).status().code())
         .isEqualTo(200);
     assertThat(received.get(0).content().length()).isEqualTo(20 << 20);
+  }
+
+  @Test
+  void passesOnSuchABodyAlsoIfItsLengthIsUnknown() {
+    byte[] body = new byte[20 << 20];
+    new Random(1).nextBytes(body);
+    HttpRequestWriter request = HttpRequest.streaming(HttpMethod.POST, "/v2/models/big/infer");
+    request.write(HttpData.wrap(body));
+    request.close();
+
+    assertThat(client.execute(request).status().code()).isEqualTo(200);
+    assertThat(Arrays.mismatch(received.get(0).content().array(), body)).isEqualTo(-1);
   }
 
   @Test
