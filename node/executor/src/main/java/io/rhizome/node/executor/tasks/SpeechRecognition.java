@@ -18,7 +18,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import javax.sound.sampled.AudioFileFormat;
 import javax.sound.sampled.AudioFormat;
@@ -43,9 +42,6 @@ final class SpeechRecognition implements ModelTask {
 
   /** The memory that such models take grows with the square of the length. */
   private static final int MAX_SECONDS = 60;
-
-  /** The limit on a request's total audio. */
-  private static final int MAX_REQUEST_SECONDS = 240;
 
   /** The audio of one model call with raw tensors, unless a single recording is longer. */
   private static final int SECONDS_PER_CALL = 20;
@@ -125,37 +121,36 @@ final class SpeechRecognition implements ModelTask {
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
-    List<float[]> recordings = new ArrayList<>();
-    long allSamples = 0;
-    for (int i = 0; i < files.size(); i++) {
-      model.requireWanted();
-      try {
-        float[] samples = Recording.read(files.get(i), rate, MAX_SECONDS);
-        allSamples += samples.length;
-        if (allSamples > (long) MAX_REQUEST_SECONDS * rate) {
-          throw new IllegalArgumentException(
-              "%d recordings of %.0f s in all, at most %d s per request are allowed: send fewer"
-                  .formatted(i + 1, allSamples / (double) rate, MAX_REQUEST_SECONDS));
-        }
-        recordings.add(normalise(samples));
-      } catch (IllegalArgumentException e) {
-        throw new InferenceException(
-            Ffmpeg.codeOf(e), "input '%s': element %d: %s".formatted(AUDIO, i, e.getMessage()), e);
-      }
-    }
     // Each runs alone. The model has no mask, so it would hear padding as a part of the recording.
-    String[] texts = new String[recordings.size()];
+    String[] texts = new String[files.size()];
     model.runParts(
         texts.length,
         i -> {
-          Tensor sound = FloatTensors.ofRows(input.name(), List.of(recordings.get(i)));
+          float[] samples;
+          // One request must not take all of the few ffmpeg processes.
+          synchronized (texts) {
+            model.requireWanted();
+            samples = read(files.get(i), i);
+          }
+          Tensor sound = FloatTensors.ofRows(input.name(), List.of(samples));
           texts[i] =
-              recordings.get(i).length < frameSamples
+              samples.length < frameSamples
                   ? ""
                   : transcribe(model.run(List.of(sound)).get(output));
         });
     return List.of(
         ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.length), List.of(texts)));
+  }
+
+  private float[] read(ByteBuffer file, int index) throws InferenceException {
+    try {
+      return normalise(Recording.read(file, rate, MAX_SECONDS));
+    } catch (IllegalArgumentException e) {
+      throw new InferenceException(
+          Ffmpeg.codeOf(e),
+          "input '%s': element %d: %s".formatted(AUDIO, index, e.getMessage()),
+          e);
+    }
   }
 
   @Override

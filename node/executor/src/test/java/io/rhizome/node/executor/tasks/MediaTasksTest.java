@@ -153,10 +153,8 @@ class MediaTasksTest {
                 + " parts");
     byte[] minute = wav(100, 6_000);
     Tensor five = ByteStrings.tensor("audio", List.of(5L), Collections.nCopies(5, minute));
-    assertThatThrownBy(() -> task.run(List.of(five), tensors -> List.of()))
-        .isInstanceOf(InferenceException.class)
-        .hasMessageContaining(
-            "5 recordings of 300 s in all, at most 240 s per request are allowed");
+    List<Tensor> silence = List.of(floats("logits", List.of(1L, 1L, 2L), new float[] {1, 0}));
+    assertThat(ByteStrings.texts(task.run(List.of(five), tensors -> silence).get(0))).hasSize(5);
     assertThatThrownBy(() -> task.run(List.of(element("audio", photo())), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("neither WAV, AIFF nor AU");
