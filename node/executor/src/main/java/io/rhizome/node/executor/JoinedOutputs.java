@@ -8,9 +8,6 @@ import java.util.TreeMap;
 
 /** Collects the outputs of a request's parts, and joins them by rows. Thread-safe. */
 public final class JoinedOutputs {
-  /** An eighth of the heap, because an answer is copied when it is joined and when it is sent. */
-  private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
-
   private final SortedMap<Integer, List<Tensor>> parts = new TreeMap<>();
   private final long allRows;
   private long rows;
@@ -53,11 +50,11 @@ public final class JoinedOutputs {
   }
 
   private void requireFits(long expected) throws InferenceException {
-    if (expected > MAX_BYTES) {
+    if (expected > RequestLimits.MAX_JOINED_BYTES) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
           "the answer for %d rows takes at least %d bytes, at most %d are allowed: send fewer at once, or raise RHIZOME_HEAP"
-              .formatted(allRows, expected, MAX_BYTES));
+              .formatted(allRows, expected, RequestLimits.MAX_JOINED_BYTES));
     }
   }
 

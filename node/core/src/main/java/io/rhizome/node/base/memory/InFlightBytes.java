@@ -100,7 +100,15 @@ public final class InFlightBytes {
 
   /** Returns an empty reservation for a fully received request, which is never evicted. */
   public Hold hold() {
-    return new Hold(0, null);
+    return holdBeside(0);
+  }
+
+  /**
+   * Like {@link #hold}, for a request that has that many bytes in another reservation. Those do not
+   * count as a second holder, so a request never waits for itself.
+   */
+  public Hold holdBeside(long bytes) {
+    return new Hold(0, null, bytes);
   }
 
   /**
@@ -109,19 +117,19 @@ public final class InFlightBytes {
    * @param onEvicted aborts the transfer on eviction; called at most once, on any thread
    */
   public Hold receiving(Runnable onEvicted) {
-    return new Hold(arrivals.incrementAndGet(), onEvicted);
+    return new Hold(arrivals.incrementAndGet(), onEvicted, 0);
   }
 
   /** Returns an empty reservation for a response, which is evicted only if the client stalls. */
   public Hold sending(Runnable onEvicted) {
-    return new Hold(0, onEvicted);
+    return new Hold(0, onEvicted, 0);
   }
 
   /** Reserves {@code bytes} in addition to {@code own}. Always succeeds for the only holder. */
-  private boolean tryGrow(long own, long bytes) {
+  private boolean tryGrow(long own, long beside, long bytes) {
     long most = own + bytes <= SMALL_BYTES ? limit : limit - limit / SHARE_OF_SMALL;
     long before = held.getAndAdd(bytes);
-    if (before != own && before + bytes > most) {
+    if (before > own + beside && before + bytes > most) {
       held.addAndGet(-bytes);
       return false;
     }
@@ -146,6 +154,7 @@ public final class InFlightBytes {
     private volatile long number;
 
     private final @Nullable Runnable onEvicted;
+    private final long besideBytes;
     private volatile boolean waiting;
     private volatile long stalledNanos;
     private long moved;
@@ -153,7 +162,8 @@ public final class InFlightBytes {
     /** True once it has been evictable. Most holds never are, and so need no hash code. */
     private volatile boolean wasEvictable;
 
-    private Hold(long number, @Nullable Runnable onEvicted) {
+    private Hold(long number, @Nullable Runnable onEvicted, long besideBytes) {
+      this.besideBytes = besideBytes;
       this.number = number;
       this.onEvicted = onEvicted;
       if (number != 0) {
@@ -169,7 +179,7 @@ public final class InFlightBytes {
         return false;
       }
       long own = bytes.get();
-      while (own == CLOSED || !tryGrow(own, more)) {
+      while (own == CLOSED || !tryGrow(own, besideBytes, more)) {
         Optional<Hold> victim = own == CLOSED ? Optional.empty() : victim(this);
         if (victim.isEmpty()) {
           return false;

@@ -49,6 +49,7 @@ public final class MeshServer implements AutoCloseable {
    * @param enrolled the nodes that may call the services that are not open
    * @param inFlight the memory budget for forwarded requests and joins
    * @param join open to any caller that completes the TLS handshake
+   * @param maxMessageBytes the size limit of messages, unless a service states a higher one
    * @throws IOException if the port cannot be bound
    */
   public static MeshServer start(
@@ -79,7 +80,6 @@ public final class MeshServer implements AutoCloseable {
                     .reduce(BlockingCalls.NONE, BlockingCalls::and))
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
             .handshakeTimeout(ProgressLimit.MAX_TIME.toSeconds(), TimeUnit.SECONDS)
-            .maxInboundMessageSize(maxMessageBytes)
             .keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS) // See ConnectionTimeouts.
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS);
     Map<String, Integer> countedBytes = new HashMap<>();
@@ -92,6 +92,8 @@ public final class MeshServer implements AutoCloseable {
               : ServerInterceptors.intercept(service.definition(), admittedOnly));
       countedBytes.putAll(service.countedBytes());
     }
+    builder.maxInboundMessageSize(
+        countedBytes.values().stream().reduce(maxMessageBytes, Math::max));
     new CallMemory(inFlight, method -> countedBytes.getOrDefault(method, CallMemory.UNCOUNTED))
         .countCallsOf(builder);
     return new MeshServer(builder.build().start(), connections, loops);

@@ -39,6 +39,15 @@ class InFlightBytesTest {
   }
 
   @Test
+  void aRequestWithTwoReservationsDoesNotWaitForItself() {
+    assertThat(memory.hold().grow(600 * KIB)).isTrue();
+    InFlightBytes.Hold answer = memory.holdBeside(600 * KIB);
+
+    assertThat(memory.hold().grow(600 * KIB)).isFalse();
+    assertThat(answer.grow(600 * KIB)).isTrue();
+  }
+
+  @Test
   void rejectsARequestOverBudgetUnlessItIsTheOnlyOne() {
     InFlightBytes.Hold first = memory.hold();
     assertThat(first.grow(2000 * KIB)).isTrue();

@@ -10,7 +10,7 @@ import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.TensorInfo;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -35,9 +35,6 @@ final class OnnxModel implements LoadedModel {
   private static final Logger log = LoggerFactory.getLogger(OnnxModel.class);
 
   private static final long CHANNELS = 3;
-
-  /** A call's outputs are copied to the heap, and may take a third of it. */
-  private static final long MAX_OUTPUT_BYTES = Runtime.getRuntime().maxMemory() / 3;
 
   private final OrtEnvironment environment;
   private final OrtSession session;
@@ -101,7 +98,7 @@ final class OnnxModel implements LoadedModel {
         arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));
       }
       try (OrtSession.Result result = call(arguments, shrinks(inputs), stop)) {
-        requireFitsInHeap(result);
+        RequestLimits.requireOutputs(heapBytes(result));
         List<Tensor> tensors = new ArrayList<>(outputs.size());
         for (Map.Entry<String, OnnxValue> output : result) {
           tensors.add(OnnxTensors.read(output.getKey(), output.getValue()));
@@ -150,8 +147,7 @@ final class OnnxModel implements LoadedModel {
     }
   }
 
-  private static void requireFitsInHeap(OrtSession.Result result)
-      throws OrtException, InferenceException {
+  private static long heapBytes(OrtSession.Result result) throws OrtException, InferenceException {
     long bytes = 0;
     for (Map.Entry<String, OnnxValue> output : result) {
       if (output.getValue() instanceof OnnxTensor tensor) {
@@ -162,12 +158,7 @@ final class OnnxModel implements LoadedModel {
                 : info.getNumElements() * info.type.size;
       }
     }
-    if (bytes > MAX_OUTPUT_BYTES) {
-      throw new InferenceException(
-          Code.INVALID_ARGUMENT,
-          "the model's outputs take %d bytes, at most %d are allowed: send a smaller input, or raise RHIZOME_HEAP"
-              .formatted(bytes, MAX_OUTPUT_BYTES));
-    }
+    return bytes;
   }
 
   /**

@@ -14,6 +14,7 @@ import ai.djl.pytorch.jni.IValue;
 import ai.djl.pytorch.jni.JniUtils;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -121,10 +122,17 @@ final class TorchModel implements LoadedModel {
               + ", got "
               + arrays.size());
     }
-    List<Tensor> tensors = new ArrayList<>(arrays.size());
+    List<NDArray> found = new ArrayList<>();
+    long bytes = 0;
     for (int i = 0; i < outputs.size(); i++) {
-      String name = outputs.get(i).name();
-      tensors.add(read(name, find(arrays, positions[i], name)));
+      NDArray array = find(arrays, positions[i], outputs.get(i).name());
+      found.add(array);
+      bytes += array.size() * Math.max(1, array.getDataType().getNumOfBytes());
+    }
+    RequestLimits.requireOutputs(bytes);
+    List<Tensor> tensors = new ArrayList<>(found.size());
+    for (int i = 0; i < found.size(); i++) {
+      tensors.add(read(outputs.get(i).name(), found.get(i)));
     }
     return tensors;
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Reshapes;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -42,9 +43,6 @@ import org.slf4j.LoggerFactory;
  */
 final class DeclaredSteps implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DeclaredSteps.class);
-
-  /** The maximum number of texts, images or recordings per request. Each has a memory overhead. */
-  private static final int MAX_ELEMENTS = 16_384;
 
   /** The bytes of text in a part of about 128 tokens. */
   private static final int TEXT_BYTES_PER_PART = 512;
@@ -249,11 +247,11 @@ final class DeclaredSteps implements AutoCloseable {
     for (Tensor input : inputs) {
       long elements = Tensors.elements(input.shape());
       // Declared steps answer an empty batch with an empty one.
-      if ((elements < 1 && manifest.task() != null) || elements > MAX_ELEMENTS) {
+      if ((elements < 1 && manifest.task() != null) || elements > RequestLimits.MAX_ROWS) {
         throw new InferenceException(
             Code.INVALID_ARGUMENT,
             "input '%s' has %d elements, 1 to %d per request are allowed"
-                .formatted(input.name(), elements, MAX_ELEMENTS));
+                .formatted(input.name(), elements, RequestLimits.MAX_ROWS));
       }
     }
     return classify(task.run(inputs, model), wanted);

@@ -5,6 +5,7 @@ import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.store.Datatype;
@@ -30,9 +31,6 @@ import java.util.PriorityQueue;
 public final class TopClasses {
   /** A file with the names of 21,000 classes has 1 MB. */
   public static final int MAX_LABEL_BYTES = 4 << 20;
-
-  /** A class takes about 100 bytes while the answer is built. */
-  private static final int MAX_ANSWER_CLASSES = 1 << 18;
 
   private final Manifest manifest;
   private final Map<String, List<String>> labels = new HashMap<>();
@@ -86,11 +84,11 @@ public final class TopClasses {
     int rows = batched ? Math.toIntExact(output.shape().get(0)) : 1;
     int width = rows == 0 ? 0 : numbers.count() / rows;
     int kept = Math.min(count, width);
-    if ((long) rows * kept > MAX_ANSWER_CLASSES) {
+    if ((long) rows * kept > RequestLimits.MAX_CLASSES) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
           "output '%s': %d classes for each of %d rows are more than %d; ask for fewer"
-              .formatted(output.name(), kept, rows, MAX_ANSWER_CLASSES));
+              .formatted(output.name(), kept, rows, RequestLimits.MAX_CLASSES));
     }
     List<String> names = labels.getOrDefault(output.name(), List.of());
     List<String> classes = new ArrayList<>();

@@ -4,6 +4,7 @@ package io.rhizome.node.executor.tasks;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.steps.Postprocess.Scale;
@@ -17,9 +18,6 @@ import java.util.List;
 /** Converts a tensor of scores to a tensor of top classes. Immutable. */
 public final class Classifier {
   private static final int MAX_CLASSES = 5;
-
-  /** The classes of one answer take about 100 bytes each while it is built. */
-  private static final int MAX_ANSWER_CLASSES = 1 << 18;
 
   private final Postprocess steps;
 
@@ -58,11 +56,11 @@ public final class Classifier {
   /** Fails with {@code INVALID_ARGUMENT} if the answer for a task's input would be too large. */
   void requireAnswerFits(Tensor input) throws InferenceException {
     long rows = input.shape().get(0);
-    if (rows * steps.k() > MAX_ANSWER_CLASSES) {
+    if (rows * steps.k() > RequestLimits.MAX_CLASSES) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
           "input '%s' has %d elements, at most %d are allowed for a model with %d labels: send fewer at once"
-              .formatted(input.name(), rows, MAX_ANSWER_CLASSES / steps.k(), steps.k()));
+              .formatted(input.name(), rows, RequestLimits.MAX_CLASSES / steps.k(), steps.k()));
     }
   }
 

@@ -340,12 +340,16 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   /** Handles a failed attempt. {@code report} is null unless a peer sent one. */
   void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
+    // A request that is too large for one node may fit another.
+    boolean nodeTooSmall =
+        error.has(Reason.INPUT_TOO_LONG) && error.code().failure() == Failure.Kind.FINAL;
+    Failure.Kind kind = nodeTooSmall ? Failure.Kind.REFUSED : error.code().failure();
     if (driver.isPending(attempt)) {
       reasons = Reasons.union(reasons, error.reasons());
-      if (error.code().failure() == Failure.Kind.FINAL) {
+      if (kind == Failure.Kind.FINAL) {
         finalError = error;
       }
-      if (error.code() == ErrorCode.UNSUITABLE) {
+      if (error.code() == ErrorCode.UNSUITABLE || nodeTooSmall) {
         unsuitable = error;
         unsuitableCount++;
       }
@@ -354,9 +358,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
       }
     }
     driver.onFailure(
-        attempt,
-        new Failure(error.code().failure(), error.message()),
-        toDriverReport(report, error.retryNanos()));
+        attempt, new Failure(kind, error.message()), toDriverReport(report, error.retryNanos()));
   }
 
   private static DispatchDriver.@Nullable Report toDriverReport(

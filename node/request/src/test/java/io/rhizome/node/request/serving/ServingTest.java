@@ -214,6 +214,21 @@ class ServingTest {
   }
 
   @Test
+  void aRequestThatIsTooLargeForOneHolderGoesToAnotherAndKeepsItsCode() {
+    mesh.holds(A, Status.ALIVE, 1);
+    mesh.holds(B, Status.ALIVE, 1);
+    ServingFixture.Client client = mesh.request(List.of());
+    ServingError tooLarge =
+        new ServingError(ErrorCode.TOO_LARGE, "too large").because(Set.of(Reason.INPUT_TOO_LONG));
+
+    mesh.sent.get(0).result().onFailure(tooLarge, null);
+    mesh.sent.get(1).result().onFailure(tooLarge, null);
+
+    assertThat(mesh.sent).extracting(ServingFixture.Forwarded::to).containsExactlyInAnyOrder(A, B);
+    assertThat(client.error()).isEqualTo(tooLarge);
+  }
+
+  @Test
   void returnsANonRetryableErrorWithoutRetrying() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);

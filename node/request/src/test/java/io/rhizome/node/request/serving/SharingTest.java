@@ -11,6 +11,8 @@ import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Member;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.executor.ByteStrings;
+import io.rhizome.node.executor.RequestLimits;
+import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.RequestTiming;
@@ -26,9 +28,11 @@ import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.share.SharePlan;
+import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +62,7 @@ class SharingTest {
           new TreeMap<>());
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final ServingFixture mesh = new ServingFixture(null, 1 << 24);
+  private final ServingFixture mesh = new ServingFixture(null, 1 << 30);
   private Manifest model =
       new Manifest(
           "digits",
@@ -200,6 +204,20 @@ class SharingTest {
   void aBadRowIsJudgedInTheWholeRequestSoThatItsIndexIsTheClients() {
     ServingFixture.Client client = send(TEXTS);
     mesh.sent.get(2).result().onFailure(new ServingError(ErrorCode.INVALID, "element 0"), null);
+
+    assertThat(client.ended()).isFalse();
+    assertThatTheWholeWasSentLast();
+  }
+
+  @Test
+  void anAnswerBeyondTheLimitDoesNotPassBecauseItIsShared() {
+    ServingFixture.Client client = send(TEXTS);
+    long rowBytes = RequestLimits.MAX_JOINED_BYTES / TEXTS.size() + 1;
+    Tensor row =
+        new Tensor("y", Datatype.UINT8, List.of(1L, rowBytes), ByteBuffer.allocate((int) rowBytes));
+    ModelInferResponse part = InferenceCodec.encode(model, "", List.of(row), List.of(), "a", "");
+
+    mesh.sent.get(0).result().onAnswer(RawMessages.stream(part.toByteArray()), null);
 
     assertThat(client.ended()).isFalse();
     assertThatTheWholeWasSentLast();

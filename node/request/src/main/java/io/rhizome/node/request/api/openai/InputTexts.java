@@ -4,6 +4,7 @@ package io.rhizome.node.request.api.openai;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
@@ -17,9 +18,6 @@ import java.util.List;
 
 /** The texts in one field of a request, on their way into a tensor. */
 final class InputTexts {
-  /** The most texts that models take in one request. */
-  private static final int MAX_TEXTS = 16_384;
-
   private static final int CHARACTERS_PER_TOKEN = 4;
 
   /** Models cut longer texts, and the rest must not be charged. Few read more than this. */
@@ -38,10 +36,10 @@ final class InputTexts {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
       throw TaskFields.wrong(field, "text", json);
     }
-    if (texts.size() == MAX_TEXTS) {
+    if (texts.size() == RequestLimits.MAX_ROWS) {
       throw new MalformedException(
           "field '%s' has more than %d texts; send them in several requests"
-              .formatted(field, MAX_TEXTS));
+              .formatted(field, RequestLimits.MAX_ROWS));
     }
     // A string of the text would be one more copy of it.
     ByteString.Output utf8 = ByteString.newOutput();

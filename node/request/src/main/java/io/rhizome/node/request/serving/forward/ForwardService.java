@@ -23,6 +23,7 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.mesh.PeerIdentity;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.MalformedException;
@@ -67,8 +68,13 @@ public final class ForwardService {
     this.loops = loops;
   }
 
-  /** Returns the service, whose requests have at most {@code maxBytes} and count as in flight. */
-  public PeerService asPeerService(int maxBytes) {
+  /**
+   * Returns the service, whose requests count as in flight.
+   *
+   * @param requestBytes the size limit of a request as its client sent it
+   */
+  public PeerService asPeerService(int requestBytes) {
+    int maxBytes = RequestLimits.withEnvelope(requestBytes);
     return new PeerService(
         definition(),
         BlockingCalls.NONE,

@@ -26,11 +26,13 @@ import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.paths.PathTable;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.request.serving.Forwarder;
 import io.rhizome.node.request.serving.TraceContext;
+import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
@@ -57,7 +59,10 @@ public final class GrpcForwarder implements Forwarder {
 
   private static final CallOptions STREAM =
       CallOptions.DEFAULT.withOption(MeshChannels.FORWARDS_REQUEST, true);
-  private static final CallOptions UNARY = STREAM.withOption(MeshChannels.UNSHARED, true);
+  private static final CallOptions UNARY =
+      STREAM
+          .withOption(MeshChannels.UNSHARED, true)
+          .withMaxInboundMessageSize(RequestLimits.withEnvelope(RequestLimits.MAX_OUTPUT_BYTES));
   private static final CallOptions REPEATABLE_STREAM =
       STREAM.withOption(MeshChannels.REPEATABLE, true);
   private static final CallOptions REPEATABLE_UNARY =
@@ -77,7 +82,7 @@ public final class GrpcForwarder implements Forwarder {
   @Override
   public Cancellable forward(
       NodeId to, HopMetadata hop, byte[] message, @Nullable TraceContext trace, Result result) {
-    ResponseTracker tracker = new ResponseTracker(inFlight);
+    ResponseTracker tracker = new ResponseTracker(inFlight, InferenceCodec.memoryBytes(message));
     CallOptions options = result.isRepeatable() ? REPEATABLE_UNARY : UNARY;
     // Detach from the client's gRPC context: its deadline and cancellation would end the call
     // without the request execution's knowledge.
@@ -220,15 +225,17 @@ public final class GrpcForwarder implements Forwarder {
   /** Charges a response to the memory budget while it arrives. */
   private static final class ResponseTracker extends PeerFailures {
     private final InFlightBytes inFlight;
+    private final long requestBytes;
 
-    ResponseTracker(InFlightBytes inFlight) {
+    ResponseTracker(InFlightBytes inFlight, long requestBytes) {
+      this.requestBytes = requestBytes;
       this.inFlight = inFlight;
     }
 
     @Override
     public ClientStreamTracer newClientStreamTracer(
         ClientStreamTracer.StreamInfo info, Metadata headers) {
-      InFlightBytes.Hold hold = inFlight.hold();
+      InFlightBytes.Hold hold = inFlight.holdBeside(requestBytes);
       return new Tracer() {
         @Override
         public void inboundWireSize(long bytes) {

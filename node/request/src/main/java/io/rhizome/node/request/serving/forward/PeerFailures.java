@@ -25,6 +25,7 @@ class PeerFailures extends ClientStreamTracer.Factory {
   private static final Logger log = LoggerFactory.getLogger(PeerFailures.class);
 
   private volatile boolean sent;
+  private volatile boolean answering;
   private volatile @Nullable ErrorResponse response;
 
   @Override
@@ -38,6 +39,11 @@ class PeerFailures extends ClientStreamTracer.Factory {
     @Override
     public void outboundHeaders() {
       sent = true;
+    }
+
+    @Override
+    public void inboundHeaders() {
+      answering = true;
     }
   }
 
@@ -57,9 +63,7 @@ class PeerFailures extends ClientStreamTracer.Factory {
     } else if (reasons.contains(Reason.MEMORY_FULL)) {
       result.onFailure(new ServingError(ErrorCode.OVERLOADED, description).because(reasons), null);
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-      // A transport rejected the message size. Another node would do the same.
-      result.onFailure(
-          new ServingError(ErrorCode.TOO_LARGE, description + "; raise request.maxBytes"), null);
+      result.onFailure(tooLarge(description), null);
     } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
       result.onFailure(
           new ServingError(
@@ -70,6 +74,20 @@ class PeerFailures extends ClientStreamTracer.Factory {
       // The peer sent no report, so only the transport's status is known.
       result.onBroken(describe(status), sent);
     }
+  }
+
+  /** Returns the error for a message that this node or the peer refused because of its size. */
+  private ServingError tooLarge(String description) {
+    return answering
+        ? new ServingError(
+            ErrorCode.TOO_LARGE,
+            "the answer is too large for a node on its way: %s; call the model's holder, or give all nodes its RHIZOME_HEAP and memory"
+                .formatted(description))
+        : new ServingError(
+                ErrorCode.TOO_LARGE,
+                "the request is too large for the next node: %s; give all nodes the same request.maxBytes and enough memory"
+                    .formatted(description))
+            .because(Set.of(Reason.INPUT_TOO_LONG));
   }
 
   private static String describe(Status status) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.tensors.RequestCosts;
@@ -89,7 +90,7 @@ public final class EmbeddingRows implements Rows {
     if (!starts.isEmpty() || !in.isExpectedStartArrayToken()) {
       return false;
     }
-    while (in.nextToken() == JsonToken.VALUE_STRING && starts.size() < MAX_ROWS) {
+    while (in.nextToken() == JsonToken.VALUE_STRING && starts.size() < RequestLimits.MAX_ROWS) {
       starts.add((int) in.currentTokenLocation().getByteOffset());
       in.finishToken();
       ends.add((int) in.currentLocation().getByteOffset());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.share;
 
+import com.google.protobuf.ByteString;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.protocol.MalformedException;
@@ -69,7 +71,8 @@ public final class InferRows implements Rows {
                 .anyMatch(spec -> spec.name().equals(name) && !spec.hasAnyBatch());
         if (!isQuery
             && !rows.addInput(
-                i, ImageSteps.areDeclaredBy(model) ? Preprocess.MAX_IMAGES : MAX_ROWS)) {
+                i,
+                ImageSteps.areDeclaredBy(model) ? Preprocess.MAX_IMAGES : RequestLimits.MAX_ROWS)) {
           return Optional.empty();
         }
       }
@@ -143,9 +146,26 @@ public final class InferRows implements Rows {
 
   @Override
   public void check(RowsAnswer answer) throws IOException {
-    if (needsConfirmation
-        && !RawMessages.inferResponse(answer.body()).containsParameters(INDEPENDENT)) {
+    ModelInferResponse part = RawMessages.inferResponse(answer.body());
+    if (needsConfirmation && !part.containsParameters(INDEPENDENT)) {
       throw new IOException("the holder does not know that the model's rows are independent");
+    }
+    long rowBytes = 0;
+    for (int i = 0; i < Math.min(part.getOutputsCount(), part.getRawOutputContentsCount()); i++) {
+      ModelInferResponse.InferOutputTensor output = part.getOutputs(i);
+      if (output.getShapeCount() > 0 && !output.getDatatype().equals("BYTES")) {
+        rowBytes += part.getRawOutputContents(i).size() / Math.max(1, output.getShape(0));
+      } else if (output.getShapeCount() == 2) {
+        requireWithin(output.getShape(1) * work.length, RequestLimits.MAX_CLASSES);
+      }
+    }
+    requireWithin(rowBytes * work.length, RequestLimits.MAX_JOINED_BYTES);
+  }
+
+  /** An answer beyond a limit must not pass because it was shared. A holder words the error. */
+  private static void requireWithin(long amount, long limit) throws IOException {
+    if (amount > limit) {
+      throw new IOException("the whole answer would exceed a limit");
     }
   }
 
@@ -176,6 +196,9 @@ public final class InferRows implements Rows {
             i, whole.getRawOutputContents(i).concat(part.getRawOutputContents(i)));
       }
     }
+    requireWithin(
+        whole.getRawOutputContentsList().stream().mapToLong(ByteString::size).sum(),
+        RequestLimits.MAX_JOINED_BYTES);
     Truncation.mark(whole, truncated);
     String names =
         RowsAnswer.joinNames(

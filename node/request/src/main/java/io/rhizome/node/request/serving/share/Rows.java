@@ -8,9 +8,6 @@ import java.util.SortedMap;
 
 /** The independent rows of a request, in one of the protocols. */
 public interface Rows {
-  /** A holder takes no more rows in one request. */
-  int MAX_ROWS = 16_384;
-
   /** Each part repeats the bytes outside the rows, so a request with more of them runs whole. */
   int MAX_COMMON_BYTES = 64 << 10;
 
