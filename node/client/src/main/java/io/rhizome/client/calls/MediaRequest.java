@@ -10,36 +10,21 @@ import io.rhizome.node.protocol.inference.ModelMetadataRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.ConfigException;
-import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
 
 /** Builds requests with encoded images or recordings, which the serving node decodes. */
 public final class MediaRequest {
   private MediaRequest() {}
 
   /**
-   * Returns the metadata of the version to send files to. If the current version accepts no files,
-   * picks the newest loaded version that does.
+   * Returns the metadata of the version to send files to.
    *
-   * @param version the requested version; empty for any
+   * @param version the requested version; empty for the current one
    */
   public static ModelMetadataResponse model(
       GRPCInferenceServiceBlockingStub node, String name, String version) {
-    Function<String, ModelMetadataResponse> metadata =
-        which ->
-            node.modelMetadata(
-                ModelMetadataRequest.newBuilder().setName(name).setVersion(which).build());
-    ModelMetadataResponse wanted = metadata.apply(version);
-    if (takesFiles(wanted) || !version.isEmpty()) {
-      return wanted;
-    }
-    return wanted.getVersionsList().stream()
-        .sorted(Comparator.comparing(Long::valueOf, Comparator.reverseOrder()))
-        .map(metadata)
-        .filter(MediaRequest::takesFiles)
-        .findFirst()
-        .orElse(wanted);
+    return node.modelMetadata(
+        ModelMetadataRequest.newBuilder().setName(name).setVersion(version).build());
   }
 
   /** True if the model has one input, of type BYTES. */

@@ -62,8 +62,8 @@ public record JobSpec(
   }
 
   /** Returns a copy for another model. */
-  public JobSpec withModel(String other) {
-    return new JobSpec(id, tenant, other, version, priority, expires, source, placement);
+  public JobSpec withModel(String other, long otherVersion) {
+    return new JobSpec(id, tenant, other, otherVersion, priority, expires, source, placement);
   }
 
   /** Returns a copy with another id. */

@@ -6,6 +6,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
+import java.util.regex.Pattern;
 
 /**
  * The part of an encoded {@code ModelInferRequest} that routing needs.
@@ -21,6 +22,9 @@ import java.io.IOException;
 public record RequestHead(String modelName, String modelVersion, String id) {
   /** No model has a longer name; see {@code Manifest}. */
   public static final int MAX_NAME_CHARACTERS = 64;
+
+  private static final Pattern WITH_VERSION =
+      Pattern.compile(".{1," + MAX_NAME_CHARACTERS + "}:\\w{1,18}");
 
   private static final ByteString BYTES = ByteString.copyFromUtf8("BYTES");
 
@@ -49,7 +53,7 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     } catch (IOException e) {
       throw new MalformedException("ModelInferRequest: " + e.getMessage(), e);
     }
-    if (modelName.length() > MAX_NAME_CHARACTERS) {
+    if (modelName.length() > MAX_NAME_CHARACTERS && !WITH_VERSION.matcher(modelName).matches()) {
       throw new MalformedException(
           "model_name has "
               + modelName.length()

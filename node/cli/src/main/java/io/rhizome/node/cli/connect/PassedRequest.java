@@ -89,6 +89,9 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
 
   private int continuations;
 
+  /** The trailers of a kept answer, which must follow the events that were held back. */
+  private @Nullable HttpObject trailers;
+
   /** The attempt whose bytes go to the client. A lost one may still deliver some. */
   private @Nullable Relay answering;
 
@@ -240,6 +243,9 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     }
     byte[] remainder = text.remainder();
     if (remainder.length == 0 || answer.tryWrite(HttpData.wrap(remainder))) {
+      if (trailers != null) {
+        var unused = answer.tryWrite(trailers);
+      }
       answer.close();
     }
   }
@@ -347,8 +353,11 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
 
     private void passBody(HttpObject piece) {
       synchronized (PassedRequest.this) {
-        if (kept == null || !(piece instanceof HttpData data)) {
+        if (kept == null) {
           pass(piece);
+        } else if (!(piece instanceof HttpData data)) {
+          trailers = piece;
+          requestNext();
         } else if (this.equals(answering)) {
           byte[] events = kept.pass(data.array());
           if (events.length == 0) {

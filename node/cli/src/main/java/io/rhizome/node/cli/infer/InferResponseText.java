@@ -4,6 +4,7 @@ package io.rhizome.node.cli.infer;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.cli.infer.AnswerLines.Scored;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -29,10 +30,12 @@ public final class InferResponseText {
 
   private final JsonNode response;
   private final Set<Integer> truncated;
+  private final AnsweringModel model;
 
   /** Throws {@link IOException} if the response is malformed. */
   public InferResponseText(ModelInferResponse response) throws IOException {
     this.truncated = Truncation.of(response);
+    this.model = AnsweringModel.of(response);
     try {
       this.response = Json.MAPPER.readTree(InferResponseWriter.write(response, ALL_JSON).bytes());
     } catch (MalformedException e) {
@@ -66,7 +69,8 @@ public final class InferResponseText {
     }
     String by = parameter("rhizome_served_by");
     if (!by.isEmpty()) {
-      out.println("served by " + by + " via " + parameter("rhizome_path").replace(",", " -> "));
+      String path = parameter("rhizome_path").replace(",", " -> ");
+      out.println("served by " + by + " via " + path + (lines.isEmpty() ? "" : " with " + model));
     }
   }
 
@@ -103,9 +107,11 @@ public final class InferResponseText {
 
   private void printOutputs(PrintWriter out) {
     out.println(
-        "model %s version %s"
+        "model %s %s %s"
             .formatted(
-                response.path("model_name").asText(), response.path("model_version").asText()));
+                model.name(),
+                model.version().isEmpty() && !model.weights().isEmpty() ? "weights" : "version",
+                model.versionOrWeights()));
     for (JsonNode output : response.path("outputs")) {
       JsonNode data = output.path("data");
       String shown =

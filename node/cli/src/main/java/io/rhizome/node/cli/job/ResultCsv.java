@@ -3,6 +3,7 @@ package io.rhizome.node.cli.job;
 
 import io.rhizome.node.cli.infer.AnswerLines;
 import io.rhizome.node.cli.infer.InferResponseText;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
@@ -17,6 +18,9 @@ final class ResultCsv {
   /** The names of the {@link #cells}. */
   static final List<String> COLUMNS = List.of("result", "score", "error");
 
+  /** The name of the column with the {@link #version}. */
+  static final String VERSION = "version";
+
   private final PrintWriter out;
   private final PrintWriter err;
 
@@ -24,7 +28,7 @@ final class ResultCsv {
   ResultCsv(PrintWriter out, PrintWriter err) {
     this.err = err;
     this.out = out;
-    row("item", "id", COLUMNS);
+    row("item", "id", COLUMNS, VERSION);
   }
 
   void write(JobResult result) {
@@ -34,12 +38,17 @@ final class ResultCsv {
               + result.getItem()
               + " is too long for the model, which read a part of it");
     }
-    row(Integer.toString(result.getItem()), id(result), cells(result));
+    row(Integer.toString(result.getItem()), id(result), cells(result), version(result));
   }
 
   /** Returns the id of the item's request, such as a file's name. */
   static String id(JobResult result) {
     return result.hasError() ? result.getId() : result.getAnswer().getId();
+  }
+
+  /** Returns the version or the weights that answered; empty for an error. */
+  static String version(JobResult result) {
+    return AnsweringModel.of(result.getAnswer()).versionOrWeights();
   }
 
   /** Returns whether the model read only a part of the item's text. */
@@ -65,8 +74,12 @@ final class ResultCsv {
     }
   }
 
-  private void row(String item, String id, List<String> cells) {
+  private void row(String item, String id, List<String> cells, String version) {
     CsvWriter.row(
-        out, Stream.concat(Stream.of(item, id), cells.stream()).map(CsvWriter::values).toList());
+        out,
+        Stream.of(List.of(item, id), cells, List.of(version))
+            .flatMap(List::stream)
+            .map(CsvWriter::values)
+            .toList());
   }
 }

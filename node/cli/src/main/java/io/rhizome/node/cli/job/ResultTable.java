@@ -37,7 +37,7 @@ final class ResultTable {
     this.out = out;
     print(
         columns,
-        Stream.concat(ResultCsv.COLUMNS.stream(), Stream.of("truncated"))
+        Stream.concat(ResultCsv.COLUMNS.stream(), Stream.of("truncated", ResultCsv.VERSION))
             .map(added -> unused(added, columns))
             .toList());
   }
@@ -61,6 +61,7 @@ final class ResultTable {
       } else if (row.id().equals(ResultCsv.id(result))) {
         List<String> added = new ArrayList<>(ResultCsv.cells(result, reading));
         added.add(ResultCsv.isTruncated(result) ? "yes" : "");
+        added.add(ResultCsv.version(result));
         print(row.cells(), added);
         return;
       } else {
@@ -88,7 +89,8 @@ final class ResultTable {
 
   private void printWithoutResult(TextRows.Row row) {
     if (allRows) {
-      print(row.cells(), List.of("", "", row.text().isBlank() ? "no text" : "no result yet", ""));
+      print(
+          row.cells(), List.of("", "", row.text().isBlank() ? "no text" : "no result yet", "", ""));
     }
   }
 

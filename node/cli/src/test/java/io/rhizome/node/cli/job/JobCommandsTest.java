@@ -393,7 +393,7 @@ class JobCommandsTest {
   void resultsAreATableWithTheNamesOfFiles() throws Exception {
     String named = ITEM.replace("{\"inputs\"", "{\"id\":\"c\\nd.png\",\"inputs\"");
     job("submit", "digits", file(ITEM + "\n" + ITEM + "\n" + named + "\n" + ITEM), "--id", "a");
-    node.jobs.answer("a", 0, answer().toBuilder().setId("b.png").build());
+    node.jobs.answer("a", 0, answer().toBuilder().setId("b.png").setModelVersion("2").build());
     node.jobs.answer("a", 1, classified("=cmd.png", "0.998:7:cat, \"wild\""));
     node.jobs.failItem("a", 2, "too dark");
     node.jobs.failItem("a", 3, "no id");
@@ -401,11 +401,11 @@ class JobCommandsTest {
     assertThat(job("results", "a", "--csv").out())
         .isEqualTo(
             """
-            item,id,result,score,error
-            0,b.png,1.5,,
-            1,'=cmd.png,"cat, ""wild\""",0.998,
-            2,c\\nd.png,,,too dark
-            3,,,,no id
+            item,id,result,score,error,version
+            0,b.png,1.5,,,2
+            1,'=cmd.png,"cat, ""wild\""",0.998,,
+            2,c\\nd.png,,,too dark,
+            3,,,,no id,
             """);
     assertThat(job("results", "a", "--csv", "--out", "x").status()).isEqualTo(2);
   }

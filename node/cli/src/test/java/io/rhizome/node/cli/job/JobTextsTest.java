@@ -153,11 +153,11 @@ class JobTextsTest {
     assertThat(out)
         .hasToString(
             """
-            score,text,result,model_score,error,truncated
-            "-1,5",'=1+1,,,no result yet,
-            2,,,,no text,
+            score,text,result,model_score,error,truncated,version
+            "-1,5",'=1+1,,,no result yet,,
+            2,,,,no text,,
             3,"'-a
-            b",,,bad,
+            b",,,bad,,
             """);
   }
 
@@ -176,7 +176,7 @@ class JobTextsTest {
       printer.close();
       printer.print("lost");
 
-      assertThat(out.toString()).endsWith(",yes\n");
+      assertThat(out.toString()).endsWith(",yes,\n");
       assertThatThrownBy(table::finish).hasMessageContaining("the table is incomplete");
     }
   }

@@ -5,6 +5,7 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
@@ -27,6 +28,7 @@ final class BatchLineRun implements StreamReply {
 
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
   private int status;
+  private AnsweringModel named = AnsweringModel.of(Map.of());
 
   /** Stays 0 if the engine's node did not measure it. */
   private long runNanos;
@@ -46,6 +48,7 @@ final class BatchLineRun implements StreamReply {
   @Override
   public void onHead(int engineStatus, Map<String, String> headers) {
     status = engineStatus;
+    named = AnsweringModel.of(headers);
     String micros = headers.getOrDefault(ENGINE_MICROS, "");
     if (micros.matches("\\d{1,18}")) {
       runNanos = TimeUnit.MICROSECONDS.toNanos(Long.parseLong(micros));
@@ -68,7 +71,7 @@ final class BatchLineRun implements StreamReply {
     outcome.complete(
         status < FIRST_ERROR_STATUS
             ? new Answered(
-                line.answer(model, status, body.toByteArray()).toByteArray(), "", runNanos)
+                line.answer(model, named, status, body.toByteArray()).toByteArray(), "", runNanos)
             : new Failed(
                 "the engine answered %d: %s"
                     .formatted(status, body.toString(StandardCharsets.UTF_8))));

@@ -14,6 +14,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.JsonLines;
@@ -22,6 +23,7 @@ import io.rhizome.node.request.ports.rest.BodyUnpacker;
 import io.rhizome.node.request.ports.rest.RestErrors;
 import io.rhizome.node.request.ports.rest.RestGuard;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -162,8 +164,13 @@ final class JobSubmit implements Subscriber<HttpObject> {
    */
   private RecordLines records() throws MalformedException {
     if (records == null) {
-      String model = ctx.queryParams().get("model", "");
-      String version = ctx.queryParams().get("version", "").replaceFirst("^0$", "");
+      ModelKey wanted =
+          VersionSuffix.read(
+              parts.served(),
+              ctx.queryParams().get("model", ""),
+              ctx.queryParams().get("version", "").replaceFirst("^0$", ""));
+      String model = wanted.model();
+      String version = VersionSuffix.text(wanted.version());
       try {
         records =
             parts

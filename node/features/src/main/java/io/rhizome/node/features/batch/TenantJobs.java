@@ -16,7 +16,10 @@ import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.text.Durations;
 import io.rhizome.text.Excerpt;
 import java.time.DateTimeException;
@@ -220,7 +223,7 @@ public final class TenantJobs {
     if (firstItem < 0) {
       throw new JobException(JobException.Code.INVALID, "first_item: items count from 0");
     }
-    JobSpec spec = asked.withModel(meshName.apply(asked.model()));
+    JobSpec spec = withMeshName(asked);
     Access.Permit permit = admit(caller, spec);
     try {
       requirePriority(caller, spec.priority());
@@ -231,6 +234,15 @@ public final class TenantJobs {
     } catch (JobException | RuntimeException e) {
       permit.end();
       throw e;
+    }
+  }
+
+  private JobSpec withMeshName(JobSpec asked) throws JobException {
+    try {
+      ModelKey wanted = VersionSuffix.split(meshName.apply(asked.model()), asked.version());
+      return asked.withModel(wanted.model(), wanted.version());
+    } catch (MalformedException e) {
+      throw new JobException(JobException.Code.INVALID, String.valueOf(e.getMessage()), e);
     }
   }
 

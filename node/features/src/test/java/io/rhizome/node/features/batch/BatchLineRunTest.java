@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.request.api.json.BatchLine;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -20,7 +21,8 @@ class BatchLineRunTest {
   void keepsAnAnswerWithItsStatus() {
     answer(200, "12", "345");
 
-    byte[] expected = LINE.answer("m", 200, bytes("12345")).toByteArray();
+    byte[] expected =
+        LINE.answer("m", AnsweringModel.of(Map.of()), 200, bytes("12345")).toByteArray();
     assertThat(run.outcome.join())
         .isInstanceOfSatisfying(
             Answered.class, answered -> assertThat(answered.answer()).isEqualTo(expected));

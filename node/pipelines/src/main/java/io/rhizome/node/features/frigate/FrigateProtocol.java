@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.executor.image.JpegEncoder;
 import io.rhizome.node.features.pipelines.steps.Finding;
+import io.rhizome.node.features.pipelines.steps.StepResult;
 import io.rhizome.node.protocol.MalformedException;
 import java.awt.image.BufferedImage;
 import java.io.IOException;
@@ -44,7 +45,7 @@ final class FrigateProtocol {
 
   /** Finds the objects in an image. May block briefly. */
   interface Detector {
-    CompletableFuture<List<Finding>> detect(byte[] jpeg) throws IOException;
+    CompletableFuture<StepResult> detect(byte[] jpeg) throws IOException;
   }
 
   private final Detector detector;
@@ -72,10 +73,10 @@ final class FrigateProtocol {
       return detector
           .detect(JpegEncoder.encode(frame))
           .thenApply(
-              findings ->
+              result ->
                   List.of(
-                      utf8(tableHeader().toString()),
-                      table(findings, frame.getWidth(), frame.getHeight())))
+                      utf8(result.writeModelsTo(tableHeader()).toString()),
+                      table(result.findings(), frame.getWidth(), frame.getHeight())))
           .exceptionally(this::failed);
     } catch (IOException | MalformedException | RuntimeException e) {
       return CompletableFuture.completedFuture(failed(e));

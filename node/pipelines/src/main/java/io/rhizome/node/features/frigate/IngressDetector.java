@@ -7,7 +7,6 @@ import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.access.ClientCredentials;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.features.pipelines.steps.Finding;
 import io.rhizome.node.features.pipelines.steps.IngressCalls;
 import io.rhizome.node.features.pipelines.steps.StepInput;
 import io.rhizome.node.features.pipelines.steps.StepResult;
@@ -52,13 +51,12 @@ final class IngressDetector implements FrigateProtocol.Detector {
   }
 
   @Override
-  public CompletableFuture<List<Finding>> detect(byte[] jpeg) throws IOException {
+  public CompletableFuture<StepResult> detect(byte[] jpeg) throws IOException {
     String key = secrets.has(KEY_SECRET) ? secrets.read(KEY_SECRET) : null;
     Sender sender =
         new Sender.Client(new ClientCredentials(port, FROM, key, null), null, null, null);
     StepInput image = new StepInput.Payload(UnsafeByteOperations.unsafeWrap(jpeg), List.of());
     return StepRun.start(
-            steps, image, new IngressCalls(calls, sender, calls.runtime().nanos() + timeoutNanos))
-        .thenApply(StepResult::findings);
+        steps, image, new IngressCalls(calls, sender, calls.runtime().nanos() + timeoutNanos));
   }
 }

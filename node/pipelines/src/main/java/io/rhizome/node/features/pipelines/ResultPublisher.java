@@ -107,7 +107,10 @@ final class ResultPublisher {
           append(feed, input, json);
         }
       }
-      publishEvents(input, objects.observe(input.id(), frame, result.findings(), repeated));
+      for (ObjectWatch.Event event :
+          objects.observe(input.id(), frame, result.findings(), repeated)) {
+        publishEvent(input, event, result);
+      }
       observers.notes().accept(objects.notes());
       observers.states().setState("", objects.counts());
       objects.annotate(json);
@@ -153,16 +156,9 @@ final class ResultPublisher {
     observers.states().removeDevice(topic);
   }
 
-  private void publishEvents(SourceInput input, List<ObjectWatch.Event> events)
+  private void publishEvent(SourceInput input, ObjectWatch.Event event, StepResult result)
       throws InterruptedException {
-    for (ObjectWatch.Event event : events) {
-      publishEvent(input, event);
-    }
-  }
-
-  private void publishEvent(SourceInput input, ObjectWatch.Event event)
-      throws InterruptedException {
-    ObjectNode json = describe(input).setAll(event.fields());
+    ObjectNode json = result.writeModelsTo(describe(input).setAll(event.fields()));
     byte[] snapshot = event.snapshot();
     recent.add(json.toString());
     observers.alerts().accept(event.sighting());

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.features.pipelines.steps.Finding;
+import io.rhizome.node.features.pipelines.steps.StepResult;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
@@ -29,7 +32,19 @@ final class FrigateProtocolTest {
   private final List<Finding> findings = new ArrayList<>();
   private final FrigateProtocol protocol =
       new FrigateProtocol(
-          jpeg -> CompletableFuture.completedFuture(findings), LabelMap.COCO, failures);
+          jpeg ->
+              CompletableFuture.completedFuture(
+                  new StepResult(
+                      true,
+                      findings,
+                      JsonNodeFactory.instance.objectNode(),
+                      StepResult.Escalated.NONE,
+                      "",
+                      0,
+                      List.of("yolo:2"),
+                      ModelInferResponse.getDefaultInstance())),
+          LabelMap.COCO,
+          failures);
 
   @Test
   void answersWithTheTwentyLikeliestKnownObjectsInSharesOfTheFrame() {

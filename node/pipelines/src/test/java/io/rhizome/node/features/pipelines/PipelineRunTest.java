@@ -48,6 +48,7 @@ class PipelineRunTest {
           StepResult.Escalated.NONE,
           "",
           0,
+          List.of("m:1"),
           ModelInferResponse.getDefaultInstance());
 
   private final BlockingQueue<CompletableFuture<StepResult>> calls = new LinkedBlockingQueue<>();

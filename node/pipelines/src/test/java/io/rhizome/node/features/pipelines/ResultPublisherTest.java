@@ -48,6 +48,7 @@ class ResultPublisherTest {
             StepResult.Escalated.NONE,
             "",
             0,
+            List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
     List<Sighting> alerts = new ArrayList<>();
     RecentResults recent = new RecentResults(NodeRuntime.system());
@@ -81,6 +82,7 @@ class ResultPublisherTest {
             StepResult.Escalated.NONE,
             "",
             0,
+            List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
 
     try (SinkQueues sinks =

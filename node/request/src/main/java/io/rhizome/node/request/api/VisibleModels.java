@@ -8,6 +8,7 @@ import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelStatisticsResponse;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.util.List;
 
 /**
@@ -18,6 +19,14 @@ public record VisibleModels(ServedModels served, Access access) {
   /** Refuses a question about a model that the caller may not use, whether it exists or not. */
   public void require(Caller caller, String name) throws AccessException {
     access.requireVisible(caller, served.names().current(name, 0).names());
+  }
+
+  /** Reads a name with its {@link VersionSuffix}, and {@linkplain #require checks} the result. */
+  public ModelKey read(Caller caller, String asked, String version)
+      throws MalformedException, AccessException {
+    ModelKey wanted = VersionSuffix.read(served, asked, version);
+    require(caller, wanted.model());
+    return wanted;
   }
 
   /** See {@link ServedModels#index}. */
@@ -34,8 +43,8 @@ public record VisibleModels(ServedModels served, Access access) {
   public ModelStatisticsResponse statistics(Caller caller, String name, String version)
       throws MalformedException, ModelException, AccessException {
     if (!name.isEmpty()) {
-      require(caller, name);
-      return served.statistics(name, version);
+      ModelKey wanted = read(caller, name, version);
+      return served.statistics(wanted.model(), VersionSuffix.text(wanted.version()));
     }
     return ModelStatisticsResponse.newBuilder()
         .addAllModelStats(

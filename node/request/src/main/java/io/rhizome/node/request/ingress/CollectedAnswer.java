@@ -3,11 +3,13 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
@@ -78,13 +80,14 @@ final class CollectedAnswer implements StreamReply {
     return Optional.ofNullable(headers.get(name));
   }
 
-  /** Completes a response with the model and the nodes that served it. */
+  /** Completes a response with its model and nodes. A version that a server has named stands. */
   ModelInferResponse label(ModelInferResponse.Builder response, Target target) {
-    return InferenceCodec.withOrigin(
-            response, header(SERVED_BY).orElse(""), header(PATH).orElse(""))
-        .setModelName(target.model())
-        .setModelVersion(target.version() == 0 ? "" : Long.toString(target.version()))
-        .build();
+    InferenceCodec.withOrigin(response, header(SERVED_BY).orElse(""), header(PATH).orElse(""))
+        .setModelName(target.model());
+    if (response.getModelVersion().isEmpty()) {
+      response.setModelVersion(VersionSuffix.text(target.version()));
+    }
+    return AnsweringModel.of(headers).writeTo(response).build();
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.InboundRequest;
@@ -26,8 +27,10 @@ import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.prompts.Prompt;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -107,15 +110,30 @@ final class EnteringRequest {
     return sender instanceof Sender.Step step ? target.orAlias(step.pipeline()) : target;
   }
 
+  /** Reads the name. A leaf must know the far models to tell a version from an engine's tag. */
+  void readName(RequestSteps steps) throws MalformedException, RefusedException {
+    name = body.name();
+    List<String> candidates = VersionSuffix.candidates(name.model());
+    if (!candidates.isEmpty() && parts.served().far().mayExist()) {
+      steps.await(
+          CompletableFuture.allOf(
+              candidates.stream()
+                  .map(model -> parts.served().far().findModel(model, 0))
+                  .toArray(CompletableFuture<?>[]::new)),
+          none -> {});
+    }
+  }
+
   /** Resolves the name, and checks that the tenant may use the model. */
   void resolve() throws MalformedException, RefusedException, AccessException {
-    IngressBody.Name asked = body.name();
+    ModelKey asked = VersionSuffix.read(parts.served(), name.model(), name.version());
+    boolean bySuffix = asked.version() != name.version();
     // Such a server counts its own versions. The mesh knows its model only as version 1.
     boolean ofServer =
-        asked.version() > EngineResidency.VERSION
+        (bySuffix || asked.version() > EngineResidency.VERSION)
             && parts.served().isOfOpenInferenceServer(asked.model());
     serverVersion = ofServer ? asked.version() : 0;
-    name = ofServer ? new IngressBody.Name(asked.model(), 0) : asked;
+    name = new IngressBody.Name(asked.model(), ofServer ? 0 : asked.version());
     target =
         names()
             .resolve(name.model(), name.version(), parts.runtime().random())

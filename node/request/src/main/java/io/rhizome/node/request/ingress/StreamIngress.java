@@ -51,6 +51,7 @@ final class StreamIngress {
   StreamHandle run() {
     steps.run(
         request::identify,
+        () -> request.readName(steps),
         request::resolve,
         this::requireTokens,
         request::admit,
@@ -74,9 +75,13 @@ final class StreamIngress {
   private void parse() throws MalformedException, RefusedException {
     EngineRequest message = body.message();
     long deadlineNanos = body.usesTokens() ? request.textDeadlineNanos() : request.deadlineNanos();
+    InboundStream inbound = request.inbound(message, deadlineNanos);
+    if (message.continues() && !parts.serving().mayContinue(inbound.request())) {
+      throw new MalformedException("the answer is not continued: a Route turns it off");
+    }
     parsed =
         new Parsed(
-            request.inbound(message, deadlineNanos),
+            inbound,
             request.others().trial(),
             takesTensors ? TaskRoute.of(message, request.target().model()) : null);
     if (takesTensors) {

@@ -6,6 +6,7 @@ import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
@@ -28,6 +29,7 @@ import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -157,7 +159,12 @@ final class TaskRun implements Reply, StreamHandle {
           tensors
               .getParametersOrDefault(InferenceCodec.SERVED_BY, InferParameter.getDefaultInstance())
               .getStringParam();
-      Runnable begin = () -> context.execute(() -> begin(body, bytes, timing, servedBy));
+      Map<String, String> headers = new HashMap<>();
+      headers.put("content-type", body.contentType());
+      headers.put(RequestTiming.HEADER, timing.header());
+      headers.put(StreamReply.SERVED_BY, servedBy);
+      AnsweringModel.of(tensors).forEachHeader(headers::put);
+      Runnable begin = () -> context.execute(() -> begin(body, bytes, headers));
       // On the client's loop, the head and a short body leave with one wake-up and one system call.
       if (parts.threads().loops().isCurrentThread()) {
         begin.run();
@@ -173,20 +180,11 @@ final class TaskRun implements Reply, StreamHandle {
     }
   }
 
-  private void begin(
-      TaskRequest.Answer body, int responseBytes, RequestTiming timing, String servedBy) {
+  private void begin(TaskRequest.Answer body, int responseBytes, Map<String, String> headers) {
     if (reply != null) {
       answer = body;
       isShort = responseBytes + task.keptBytes() <= SHORT_ANSWER_BYTES;
-      reply.onHead(
-          200,
-          Map.of(
-              "content-type",
-              body.contentType(),
-              RequestTiming.HEADER,
-              timing.header(),
-              StreamReply.SERVED_BY,
-              servedBy));
+      reply.onHead(200, headers);
       writeNextPiece();
     }
   }

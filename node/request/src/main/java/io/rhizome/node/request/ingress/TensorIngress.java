@@ -73,6 +73,7 @@ final class TensorIngress {
   Cancellable run() {
     steps.run(
         request::identify,
+        () -> request.readName(steps),
         request::resolve,
         request::admit,
         this::findFarHolders,

@@ -39,6 +39,9 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
   private final DeferredCall call = new DeferredCall();
   private boolean cancelled;
 
+  /** The version whose server got the request; 0 until then. */
+  private long version;
+
   ModelServerRun(
       ServingContext node,
       InboundStream inbound,
@@ -81,7 +84,12 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
     }
   }
 
+  long version() {
+    return version;
+  }
+
   private void send(ReadyModel ready) {
+    version = ready.manifest().version();
     ModelUse use = node.models().use(ready.id());
     ModelCounters counters = node.counters().model(model, ready.manifest().version());
     try {

@@ -8,6 +8,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.Reason;
@@ -380,6 +381,10 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
             Map<String, String> all = new HashMap<>(headers);
             all.put(StreamReply.SERVED_BY, node.view().nameOf(node.self()));
             all.put(StreamReply.PATH, path());
+            all.put(AnsweringModel.NAME_HEADER, inbound.request().model());
+            if (engine instanceof ModelServerRun run) {
+              all.put(AnsweringModel.VERSION_HEADER, Long.toString(run.version()));
+            }
             StreamExecution.this.onHead(this, node.self(), status, all, RequestTiming.in(headers));
           });
     }

@@ -3,6 +3,7 @@ package io.rhizome.node.features.pipelines.steps;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.util.List;
 import java.util.Locale;
@@ -17,6 +18,7 @@ import java.util.stream.Collectors;
  * @param outputs the other outputs of the steps on the whole input; must not be modified
  * @param escalationError the reason why a first answer stands; empty unless {@code FAILED}
  * @param skippedBoxes the boxes on which a step did not run, because there were too many
+ * @param models the {@linkplain AnsweringModel#toString models} that answered, each once
  * @param first the response of the first step, after its escalation
  */
 public record StepResult(
@@ -26,6 +28,7 @@ public record StepResult(
     Escalated escalated,
     String escalationError,
     int skippedBoxes,
+    List<String> models,
     ModelInferResponse first) {
 
   /** The fate of an input's escalations. If they differ, the later constant counts. */
@@ -61,6 +64,14 @@ public record StepResult(
     }
     if (skippedBoxes > 0) {
       json.put("skippedBoxes", skippedBoxes);
+    }
+    return writeModelsTo(json);
+  }
+
+  /** Adds the field {@code models} to an object, unless no model has run, and returns that. */
+  public ObjectNode writeModelsTo(ObjectNode json) {
+    if (!models.isEmpty()) {
+      models.forEach(json.putArray("models")::add);
     }
     return json;
   }

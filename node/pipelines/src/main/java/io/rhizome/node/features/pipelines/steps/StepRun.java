@@ -10,12 +10,15 @@ import io.rhizome.node.core.resources.PipelineSpec.Condition;
 import io.rhizome.node.core.resources.PipelineSpec.Escalation;
 import io.rhizome.node.core.resources.PipelineSpec.Step;
 import io.rhizome.node.features.pipelines.steps.StepResult.Escalated;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +49,7 @@ public final class StepRun {
   private final StepInput input;
   private final Calls calls;
   private final ObjectNode outputs = JsonNodeFactory.instance.objectNode();
+  private final Set<String> models = new LinkedHashSet<>();
   private List<Finding> findings = new ArrayList<>();
   private ModelInferResponse first = ModelInferResponse.getDefaultInstance();
   private Escalated escalated = Escalated.NONE;
@@ -79,7 +83,8 @@ public final class StepRun {
 
   private StepResult result(boolean kept) {
     List<Finding> left = kept ? List.copyOf(findings) : List.of();
-    return new StepResult(kept, left, outputs, escalated, escalationError, skippedBoxes, first);
+    return new StepResult(
+        kept, left, outputs, escalated, escalationError, skippedBoxes, List.copyOf(models), first);
   }
 
   private CompletableFuture<Boolean> runOnWhole(Step step, boolean isFirst) {
@@ -163,6 +168,11 @@ public final class StepRun {
             response -> {
               try {
                 StepAnswer answer = StepAnswer.read(model, response, output);
+                if (answer.called().has("models")) {
+                  answer.called().path("models").forEach(inner -> models.add(inner.asText()));
+                } else {
+                  models.add(AnsweringModel.of(response).toString());
+                }
                 skippedBoxes = Math.max(skippedBoxes, answer.called().path("skippedBoxes").asInt());
                 if (answer.called().has("escalation")) {
                   markEscalated(answer.called().path("escalationError").asText());

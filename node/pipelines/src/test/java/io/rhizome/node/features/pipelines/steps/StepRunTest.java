@@ -57,6 +57,8 @@ class StepRunTest implements StepRun.Calls {
     answers.put(
         call,
         ModelInferResponse.newBuilder()
+            .setModelName(call.split(":", 2)[0])
+            .setModelVersion("2")
             .addOutputs(
                 InferOutputTensor.newBuilder()
                     .setName(output)
@@ -107,7 +109,7 @@ class StepRunTest implements StepRun.Calls {
 
     assertThat(run(CASCADE).join().writeTo(JsonNodeFactory.instance.objectNode()).toString())
         .isEqualTo(
-            "{\"findings\":[{\"label\":\"cat\",\"score\":0.5,\"model\":\"small\"}],\"escalation\":\"failed\",\"escalationError\":\"no holder\"}");
+            "{\"findings\":[{\"label\":\"cat\",\"score\":0.5,\"model\":\"small\"}],\"escalation\":\"failed\",\"escalationError\":\"no holder\",\"models\":[\"small:2\"]}");
   }
 
   @Test

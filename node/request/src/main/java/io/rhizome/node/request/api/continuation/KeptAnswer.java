@@ -42,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  * an answer are held back until its last one has come, so a stream always breaks within its text.
  */
 public final class KeptAnswer implements Continuation {
-  /** The request header that turns continuing off, with the value {@code false}. */
+  /**
+   * The header that turns continuing off, with the value {@code false}. In a response, it tells
+   * {@code rhizome connect} not to continue the stream either.
+   */
   public static final String HEADER = "rhizome-continue";
 
   /** The request header that asks for a {@link #weightsNote} if the head has left without them. */
@@ -98,7 +101,7 @@ public final class KeptAnswer implements Continuation {
     this.budget = budget;
     this.hold = budget.hold();
     this.events = new EventSplitter(api.isOllama(), false);
-    if ("false".equals(request.headers().get(HEADER))) {
+    if (isTurnedOff(request.headers())) {
       forbid("the header " + HEADER + " turns it off");
     }
   }
@@ -119,6 +122,11 @@ public final class KeptAnswer implements Continuation {
     }
   }
 
+  /** Returns whether the headers of a request or a response turn continuing off. */
+  public static boolean isTurnedOff(Map<String, String> headers) {
+    return "false".equals(headers.get(HEADER));
+  }
+
   /** Returns the event that names the weights within a stream. A {@code KeptAnswer} removes it. */
   public static byte[] weightsNote(String weights) {
     return (NOTE + weights + "\n\n").getBytes(UTF_8);
@@ -135,12 +143,14 @@ public final class KeptAnswer implements Continuation {
       state = State.OPEN;
       weights = headers.getOrDefault(StreamReply.WEIGHTS, "");
     }
+    if (obstacle == null && isTurnedOff(headers)) {
+      forbid("the node turns it off");
+    }
     if (obstacle == null) {
       return headers;
     }
-    // Without the header, `rhizome connect` does not continue the stream either.
     Map<String, String> others = new HashMap<>(headers);
-    others.remove(StreamReply.WEIGHTS);
+    others.put(HEADER, "false");
     return others;
   }
 

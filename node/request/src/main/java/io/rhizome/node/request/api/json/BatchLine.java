@@ -11,6 +11,7 @@ import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.JsonRequestBody;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.InferTensorContents;
@@ -224,9 +225,9 @@ public record BatchLine(String customId, String path, byte[] body) {
   }
 
   /** Converts an engine's response to a job result. */
-  public ModelInferResponse answer(String model, int status, byte[] answer) {
-    return ModelInferResponse.newBuilder()
-        .setModelName(model)
+  public ModelInferResponse answer(String model, AnsweringModel named, int status, byte[] answer) {
+    return named
+        .writeTo(ModelInferResponse.newBuilder().setModelName(model))
         .setId(customId)
         .putParameters(STATUS, InferParameter.newBuilder().setInt64Param(status).build())
         .addOutputs(

@@ -185,6 +185,15 @@ public final class InferRequestReader {
       throws IOException, MalformedException, RefusedException {
     switch (name) {
       case "id" -> request.setId(JsonObjects.text("id", json));
+      case "model_version" -> {
+        // Only a server's response names its version here. It may become a header.
+        if (tensorField.equals("outputs")
+            && json.currentToken() == JsonToken.VALUE_STRING
+            && json.getText().matches("[\\w.-]{1,64}")) {
+          request.setModelVersion(json.getText());
+        }
+        json.skipChildren();
+      }
       case "parameters" -> parameters(readParameters("parameters", json));
       case "inputs", "outputs" ->
           list(name, json, name.equals(tensorField) ? this::input : this::output);

@@ -4,6 +4,7 @@ package io.rhizome.node.request.api.json;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.v1.JobResult;
 import java.io.ByteArrayOutputStream;
@@ -56,10 +57,13 @@ public final class JobResultWriter {
       line.putObject("error").put("code", "failed").put("message", result.getError());
     } else {
       line.put("custom_id", result.getAnswer().getId());
-      line.putObject("response")
-          .put("status_code", BatchLine.status(result.getAnswer()))
-          .put("request_id", "")
-          .putRawValue("body", new RawValue(BatchLine.body(result.getAnswer())));
+      ObjectNode response =
+          line.putObject("response")
+              .put("status_code", BatchLine.status(result.getAnswer()))
+              .put("request_id", "");
+      AnsweringModel.of(result.getAnswer())
+          .forEachHeader((name, value) -> response.put(name.replace('-', '_'), value));
+      response.putRawValue("body", new RawValue(BatchLine.body(result.getAnswer())));
       line.putNull("error");
     }
     return (line + "\n").getBytes(StandardCharsets.UTF_8);

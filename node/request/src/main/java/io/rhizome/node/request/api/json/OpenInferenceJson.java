@@ -99,6 +99,7 @@ public final class OpenInferenceJson {
         InferRequestReader.readResponse(body, jsonBytes, maxBytes, hold).request();
     ModelInferResponse.Builder response =
         ModelInferResponse.newBuilder()
+            .setModelVersion(read.getModelVersion())
             .putAllParameters(read.getParametersMap())
             .addAllRawOutputContents(read.getRawInputContentsList());
     for (InferInputTensor tensor : read.getInputsList()) {

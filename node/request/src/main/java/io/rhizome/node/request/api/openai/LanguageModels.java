@@ -10,12 +10,15 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.tasks.TaskOutputs;
+import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.serving.EngineDetails;
 import io.rhizome.node.request.serving.EngineNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.text.Suggestions;
 import java.util.Comparator;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the models
@@ -41,6 +45,12 @@ public final class LanguageModels {
   private static final long VERSION_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
+
+  /** The end of names such as {@code minilm@2} and {@code minilm:v2}, in the mesh's spelling. */
+  private static final Pattern ATTEMPTED_VERSION =
+      Pattern.compile("[-:](v|versions?-)?[0-9]{1,18}$");
+
+  private static final int MAX_OFFERED_VERSIONS = 4;
 
   private final ServedModels served;
   private final Access access;
@@ -56,8 +66,30 @@ public final class LanguageModels {
     this.engineDetails = engineDetails;
   }
 
-  /** Returns the mesh name for the name that a client sent. Mesh names win over engines' own. */
+  /**
+   * Returns the mesh's spelling of the name that a client sent. It keeps a {@link VersionSuffix}.
+   */
+  public String spelling(String asked) {
+    String name = VersionSuffix.strip(asked);
+    return name.equals(asked)
+            || asked.endsWith(":latest")
+            || engineNames.meshName(asked).isPresent()
+        ? plainName(asked)
+        : plainName(name) + asked.substring(name.length());
+  }
+
+  /** Returns the name and version that a client means. */
+  public ModelKey read(String asked) throws MalformedException {
+    return VersionSuffix.split(meshName(asked), 0);
+  }
+
+  /** Like {@link #spelling}, but a suffix stays only if it is a version and not a tag. */
   public String meshName(String asked) {
+    return VersionSuffix.withoutTag(served, spelling(asked));
+  }
+
+  /** Mesh names win over engines' own. */
+  private String plainName(String asked) {
     String name = ModelNaming.meshName(asked);
     boolean taken =
         served.isOfEngine(name) || served.isStored(name) || served.names().aliases().contains(name);
@@ -176,31 +208,62 @@ public final class LanguageModels {
 
   /** Returns a ranker's activation; empty if it is not known. Never fails. */
   public CompletableFuture<String> activation(Caller caller, String asked) {
-    String name = meshName(asked);
-    return mayUse(caller, name)
+    ModelKey wanted;
+    try {
+      wanted = read(asked);
+    } catch (MalformedException refusedByTheIngress) {
+      return CompletableFuture.completedFuture("");
+    }
+    return mayUse(caller, wanted.model())
         ? served
-            .parameters(served.names().described(name, 0))
+            .parameters(served.names().described(wanted.model(), wanted.version()))
             .handle(
                 (found, failure) ->
                     found == null ? "" : found.getOrDefault(TaskOutputs.ACTIVATION, ""))
         : CompletableFuture.completedFuture("");
   }
 
+  /** Returns whether a request may ask for that version of a name in {@link #list}. */
+  public boolean hasVersion(ModelKey wanted) {
+    return wanted.version() == 0 || versionsOf(wanted.model()).contains(wanted.version());
+  }
+
+  private List<Long> versionsOf(String name) {
+    String model = served.names().current(name, 0).model();
+    return served
+        .held()
+        .filter(held -> held.model().equals(model) && !EngineResidency.isEngineModel(held))
+        .map(Residency::version)
+        .distinct()
+        .filter(version -> served.names().operands(name, version).get(0).model().equals(model))
+        .sorted()
+        .toList();
+  }
+
   /** Returns the error for a name that {@link #list} lacks. */
-  public ServingError notListed(Caller caller, String asked) {
-    String name = meshName(asked);
-    String unknown = "no model '" + asked + "'" + advice(caller, name);
-    return mayUse(caller, name)
-        ? served.notServed(name, 0, unknown)
+  public ServingError notListed(Caller caller, String asked, ModelKey wanted) {
+    String unknown = "no model '" + asked + "'" + advice(caller, spelling(asked));
+    return mayUse(caller, wanted.model())
+        ? served.notServed(wanted.model(), wanted.version(), unknown)
         : new ServingError(ErrorCode.UNKNOWN_MODEL, unknown);
   }
 
   /**
-   * Returns the end of the error for an unknown mesh name. It offers a model that the caller may
-   * use, under its engine's name: one whose tag was left out, or else one that is spelled nearly
-   * so.
+   * Returns the end of the error for an unknown {@link #spelling}. It says how to ask for a version
+   * if the client seems to have tried that. Otherwise it offers a model that the caller may use,
+   * under its engine's name: one whose tag was left out, or else one that is spelled nearly so.
    */
   public String advice(Caller caller, String unknown) {
+    String base = ATTEMPTED_VERSION.matcher(unknown).replaceFirst("");
+    List<Long> versions =
+        base.equals(unknown) || !mayUse(caller, base) ? List.of() : versionsOf(base);
+    if (!versions.isEmpty()) {
+      return "; to ask for a version, write NAME:VERSION: "
+          + versions.stream()
+              .skip(Math.max(0, versions.size() - MAX_OFFERED_VERSIONS))
+              .map(version -> "'" + base + ":" + version + "'")
+              .collect(Collectors.joining(" or "));
+    }
     List<String> known =
         served
             .held()
@@ -213,7 +276,7 @@ public final class LanguageModels {
     return known.stream()
         .filter(name -> name.startsWith(unknown + "-"))
         .findFirst()
-        .or(() -> Suggestions.of(unknown, known))
+        .or(() -> Suggestions.of(ModelNaming.meshName(unknown), known))
         .map(near -> "; did you mean '" + aliases(near).stream().findFirst().orElse(near) + "'?")
         .orElse("; GET /v1/models has all");
   }

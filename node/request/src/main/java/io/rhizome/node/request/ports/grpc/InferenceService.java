@@ -43,6 +43,7 @@ import io.rhizome.node.protocol.inference.ServerReadyResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.ModelControl;
 import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.VisibleModels;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.ingress.RequestHints;
@@ -52,6 +53,7 @@ import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.reply.GrpcReply;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.io.InputStream;
 import java.util.Collection;
 import java.util.Objects;
@@ -217,16 +219,17 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   public void modelReady(ModelReadyRequest request, StreamObserver<ModelReadyResponse> observer) {
     answerAsync(
         observer,
-        () ->
-            served
-                .findFarHolders(visible(request.getName()), request.getVersion())
-                .thenApply(found -> isReady(request)),
+        about(
+            request.getName(),
+            request.getVersion(),
+            (name, version) ->
+                served.findFarHolders(name, version).thenApply(found -> isReady(name, version))),
         ready -> ModelReadyResponse.newBuilder().setReady(ready).build());
   }
 
-  private boolean isReady(ModelReadyRequest request) {
+  private boolean isReady(String name, String version) {
     try {
-      return served.isReady(request.getName(), request.getVersion());
+      return served.isReady(name, version);
     } catch (MalformedException e) {
       throw new IllegalStateException("the lookup has accepted this version", e);
     }
@@ -238,7 +241,10 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
 
     answerAsync(
         observer,
-        () -> ingress.metadata(visible(request.getName()), request.getVersion(), caller()),
+        about(
+            request.getName(),
+            request.getVersion(),
+            (name, version) -> ingress.metadata(name, version, caller())),
         found -> found);
   }
 
@@ -247,7 +253,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
       ModelConfigRequest request, StreamObserver<ModelConfigResponse> observer) {
     answerAsync(
         observer,
-        () -> served.config(visible(request.getName()), request.getVersion()),
+        about(request.getName(), request.getVersion(), served::config),
         config -> ModelConfigResponse.newBuilder().setConfig(config).build());
   }
 
@@ -311,6 +317,19 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private String visible(String name) throws AccessException {
     visible.require(caller(), name);
     return name;
+  }
+
+  /** A question about a model, whose version is empty for the current one. */
+  private interface Question<T> {
+    T ask(String name, String version) throws MalformedException;
+  }
+
+  /** Asks a question about the model that a client means, if the caller may know of it. */
+  private <T> Source<T> about(String name, String version, Question<T> question) {
+    return () -> {
+      ModelKey wanted = visible.read(caller(), name, version);
+      return question.ask(wanted.model(), VersionSuffix.text(wanted.version()));
+    };
   }
 
   /** Produces a response. */

@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.openai.ApiStyle;
@@ -53,17 +54,18 @@ final class DetectionReply implements Reply {
   @Override
   public void answer(InputStream answer, RequestTiming timing) {
     try (answer) {
-      JsonNode detections =
+      ModelInferResponse message =
           answer.available() > MAX_ANSWER_BYTES
-              ? JSON.missingNode()
-              : detections(ModelInferResponse.parseFrom(answer));
+              ? ModelInferResponse.getDefaultInstance()
+              : ModelInferResponse.parseFrom(answer);
+      JsonNode detections = detections(message);
       if (detections.isArray() && detections.valueStream().allMatch(JsonNode::isObject)) {
-        ResponseHeaders head =
+        ResponseHeadersBuilder head =
             ResponseHeaders.builder(HttpStatus.OK)
                 .contentType(MediaType.JSON)
-                .add(RequestTiming.HEADER, timer.header(timing))
-                .build();
-        response.complete(HttpResponse.of(head, HttpData.ofUtf8(predictions(detections))));
+                .add(RequestTiming.HEADER, timer.header(timing));
+        AnsweringModel.of(message).forEachHeader(head::add);
+        response.complete(HttpResponse.of(head.build(), HttpData.ofUtf8(predictions(detections))));
       } else {
         fail(NO_DETECTOR);
       }

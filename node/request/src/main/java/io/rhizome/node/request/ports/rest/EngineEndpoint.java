@@ -8,7 +8,6 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.request.api.openai.LanguageModels;
@@ -16,14 +15,20 @@ import io.rhizome.node.request.api.openai.TeiRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that
  * has the model answers them, on whichever node.
  */
 final class EngineEndpoint implements HttpService {
+  /** KServe's first protocol, in which TensorFlow Serving's clients also name a version. */
+  private static final Pattern PREDICT =
+      Pattern.compile("/v1/models/([A-Za-z0-9][\\w.:@-]*)(?:/versions/(\\w+))?:predict");
+
   private final InferEndpoint.Dependencies parts;
   private final LanguageModels models;
 
@@ -32,8 +37,8 @@ final class EngineEndpoint implements HttpService {
     this.parts = parts;
   }
 
-  String meshName(String asked) {
-    return models.meshName(asked);
+  String spelling(String asked) {
+    return models.spelling(asked);
   }
 
   /** Adds advice to the error for a model that the mesh does not have. */
@@ -46,9 +51,12 @@ final class EngineEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
-    Optional<String> predictor = EnginePaths.modelOfPredict(ctx.path());
-    if (predictor.isPresent()) {
-      return new InferEndpoint(parts).serve(ctx, http, predictor.get(), "");
+    if (InferCall.predicts(ctx)) {
+      Matcher path = PREDICT.matcher(ctx.decodedPath());
+      if (path.matches()) {
+        return new InferEndpoint(parts)
+            .serve(ctx, http, path.group(1), Objects.requireNonNullElse(path.group(2), ""));
+      }
     }
     if (namesUnknownResponse(ctx)) {
       ErrorResponse unknown =

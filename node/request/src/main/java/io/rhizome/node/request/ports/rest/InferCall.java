@@ -15,8 +15,9 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
-import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
@@ -71,7 +72,12 @@ final class InferCall implements Reply {
     this.model = model;
     this.version = version;
     this.timer = timer;
-    this.predicts = EnginePaths.modelOfPredict(ctx.path()).isPresent();
+    this.predicts = predicts(ctx);
+  }
+
+  /** Returns whether a request is one of KServe's first protocol. */
+  static boolean predicts(ServiceRequestContext ctx) {
+    return ctx.path().endsWith(":predict");
   }
 
   /** Returns the response. A client that leaves cancels the request. */
@@ -101,7 +107,8 @@ final class InferCall implements Reply {
   private TensorBody toTensors(BodyReader.Body body) throws MalformedException {
     if (predicts) {
       BodyUnpacker.requireKnown(headers);
-      return new InstancesBody(new IngressBody.Name(model, 0), body, parts.body());
+      return new InstancesBody(
+          new IngressBody.Name(model, RequestHead.parseVersion(version)), body, parts.body());
     }
     HttpTensorBody tensors = new HttpTensorBody(headers, body, model, version, parts.body());
     forms = tensors::outputForms;
@@ -159,7 +166,7 @@ final class InferCall implements Reply {
 
   private HttpResponse small(ModelInferResponse message) throws IOException, MalformedException {
     InferResponseWriter.Body body = InferResponseWriter.write(message, forms.get());
-    ResponseHeaders head = head(body.binary() ? body.jsonBytes() : -1).build();
+    ResponseHeaders head = head(message, body.binary() ? body.jsonBytes() : -1).build();
     return HttpResponse.of(head, HttpData.wrap(body.bytes()));
   }
 
@@ -169,7 +176,7 @@ final class InferCall implements Reply {
     try {
       HttpResponse response =
           predicts
-              ? sender.send(head(-1).build(), new PredictionsWriter(message)::next)
+              ? sender.send(head(message, -1).build(), new PredictionsWriter(message)::next)
               : inPieces(message, sender);
       sent = true;
       return response;
@@ -185,7 +192,7 @@ final class InferCall implements Reply {
     InferResponseWriter body = new InferResponseWriter(message, forms.get());
     List<ByteString> binaries = forms.get().binaries(message);
     long jsonBytes = binaries.isEmpty() ? -1 : InferResponseWriter.jsonBytes(message, forms.get());
-    ResponseHeadersBuilder head = head(jsonBytes);
+    ResponseHeadersBuilder head = head(message, jsonBytes);
     if (!binaries.isEmpty()) {
       head.contentLength(jsonBytes + binaries.stream().mapToLong(ByteString::size).sum());
     }
@@ -193,8 +200,9 @@ final class InferCall implements Reply {
   }
 
   /** Builds the response headers. {@code jsonBytes} is negative without binary tensors. */
-  private ResponseHeadersBuilder head(long jsonBytes) {
+  private ResponseHeadersBuilder head(ModelInferResponse message, long jsonBytes) {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.OK);
+    AnsweringModel.of(message).forEachHeader(head::add);
     head.add(HttpHeaderNames.SERVER_TIMING, timer.header(served));
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
     return jsonBytes < 0

@@ -85,9 +85,11 @@ final class InferEndpoint implements HttpService {
 
   /** Serves a request of either protocol for a model. The version may be empty. */
   HttpResponse serve(ServiceRequestContext ctx, HttpRequest http, String model, String version) {
+    // An attached server knows neither a suffix nor versions at :predict, so these are converted.
+    boolean passes = model.indexOf(':') < 0 && (version.isEmpty() || !InferCall.predicts(ctx));
     // A version in the path is the engine's own, which an alias does not cover.
     String resolved = version.isEmpty() ? parts.served().names().current(model, 0).model() : model;
-    if (parts.served().isOfOpenInferenceServer(resolved)) {
+    if (passes && parts.served().isOfOpenInferenceServer(resolved)) {
       return serveByServer(ctx, http, model, version);
     }
     InferCall call = new InferCall(parts, ctx, http.headers(), model, version, parts.startTimer());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import com.linecorp.armeria.common.HttpHeaders;
+import com.linecorp.armeria.common.HttpHeadersBuilder;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
@@ -20,6 +22,7 @@ import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.ShowRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.RefusedException;
@@ -87,7 +90,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private StreamHandle call = StreamHandle.NONE;
   private boolean ended;
 
-  /** The mesh name of the model; empty until the body is parsed, which may be on another thread. */
+  /** The model for the trailers, if the client got its head before an engine was chosen. */
+  private @Nullable AnsweringModel lateModel;
+
+  /** The mesh's spelling of the model; empty until the body is parsed, maybe on another thread. */
   private volatile String model = "";
 
   /** The number of chunks that were sent since demand was last renewed. */
@@ -184,7 +190,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
       if (origin != null) {
         // The id says all, and a body could name another model.
         bytes = new byte[0];
-        return new Name(endpoint.meshName(origin.model()), 0);
+        return new Name(endpoint.spelling(origin.model()), 0);
       }
       TeiCall translated = tei;
       if (translated != null) {
@@ -207,7 +213,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
                   () ->
                       new MalformedException(
                           "field 'model' is missing or empty; GET /v1/models has all"));
-      model = endpoint.meshName(asked);
+      model = endpoint.spelling(asked);
       return new Name(model, 0);
     }
 
@@ -301,8 +307,13 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     String weights = passed.get(StreamReply.WEIGHTS);
     context.execute(
         () -> {
-          if (weights != null && relay.isPromised() && headers.contains(KeptAnswer.WANTS_NOTE)) {
-            send(KeptAnswer.weightsNote(weights));
+          if (relay.isPromised()) {
+            lateModel = AnsweringModel.of(passed);
+            if (weights != null
+                && headers.contains(KeptAnswer.WANTS_NOTE)
+                && !KeptAnswer.isTurnedOff(passed)) {
+              send(KeptAnswer.weightsNote(weights));
+            }
           }
           if (status != HttpStatus.OK.code()) {
             teiAnswer = null;
@@ -360,6 +371,11 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void end() {
+    if (lateModel != null) {
+      HttpHeadersBuilder trailers = HttpHeaders.builder();
+      lateModel.forEachHeader(trailers::add);
+      var unused = out.tryWrite(trailers.build());
+    }
     out.close();
   }
 

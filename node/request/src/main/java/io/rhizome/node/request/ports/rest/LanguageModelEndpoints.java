@@ -12,8 +12,11 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.api.openai.ModelEntry;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -77,12 +80,25 @@ final class LanguageModelEndpoints {
 
   private HttpResponse openAiModel(ServiceRequestContext ctx, List<ModelEntry> usable) {
     String asked = String.valueOf(ctx.pathParam("model"));
-    String name = models.meshName(asked);
+    ModelKey wanted;
+    try {
+      wanted = models.read(asked);
+    } catch (MalformedException e) {
+      return RestErrors.respond(ctx, ApiErrors.of(e));
+    }
+    String name = wanted.model();
     return usable.stream()
-        .filter(model -> model.name().equals(name))
+        .filter(model -> model.name().equals(name) && models.hasVersion(wanted))
         .findFirst()
-        .map(model -> json(model.openAi(model.aliases().contains(asked) ? asked : name).toString()))
-        .orElseGet(() -> RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked)));
+        .map(
+            model ->
+                json(
+                    model
+                        .openAi(
+                            wanted.version() != 0 || model.aliases().contains(asked) ? asked : name)
+                        .toString()))
+        .orElseGet(
+            () -> RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked, wanted)));
   }
 
   private static HttpResponse ollamaList(Stream<ObjectNode> entries) {

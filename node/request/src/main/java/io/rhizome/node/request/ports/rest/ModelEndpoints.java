@@ -26,12 +26,14 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse.ModelIndex;
 import io.rhizome.node.request.api.ModelControl;
 import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.VisibleModels;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.api.json.TableFields;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,11 +150,16 @@ final class ModelEndpoints {
     HttpService service =
         (ctx, request) ->
             respond(
-                () ->
-                    answer.get(
-                        RestGuard.caller(ctx),
-                        model(ctx),
-                        ctx.pathParams().getOrDefault("version", "")));
+                () -> {
+                  Caller caller = RestGuard.caller(ctx);
+                  String model = ctx.pathParams().getOrDefault("model", "");
+                  String version = ctx.pathParams().getOrDefault("version", "");
+                  if (model.indexOf(':') < 0) {
+                    return answer.get(caller, model(ctx), version);
+                  }
+                  ModelKey wanted = visible.read(caller, model, version);
+                  return answer.get(caller, wanted.model(), VersionSuffix.text(wanted.version()));
+                });
     open(server, path, guard.of(Permission.MODELS, service));
   }
 

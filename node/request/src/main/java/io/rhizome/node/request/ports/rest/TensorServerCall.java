@@ -13,6 +13,7 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.ingress.StreamBody;
@@ -136,6 +137,7 @@ final class TensorServerCall implements StreamReply {
             head.add(name, value);
           }
         });
+    AnsweringModel.of(engineHeaders).forEachHeader(head::add);
     head.add(RequestTiming.HEADER, timer.header(RequestTiming.in(engineHeaders)));
     var unused = out.tryWrite(head.build());
     answer.complete(out);

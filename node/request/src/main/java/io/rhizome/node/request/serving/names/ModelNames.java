@@ -369,7 +369,7 @@ public final class ModelNames {
    * parsing the tensors: in protobuf, the last occurrence of a field wins.
    */
   public static byte[] renamed(byte[] message, Target target) {
-    String version = Long.toString(target.version());
+    String version = target.version() == 0 ? "" : Long.toString(target.version());
     int size =
         CodedOutputStream.computeStringSize(
                 ModelInferRequest.MODEL_NAME_FIELD_NUMBER, target.model())

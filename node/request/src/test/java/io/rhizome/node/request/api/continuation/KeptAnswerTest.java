@@ -202,11 +202,16 @@ class KeptAnswerTest {
         new EngineRequest("POST", CHAT, Map.of(KeptAnswer.HEADER, "false"), bytes("{}"));
     KeptAnswer answer = Objects.requireNonNull(KeptAnswer.of(request, budget));
 
-    assertThat(
-            answer.begin(
-                200, Map.of("content-type", "text/event-stream", StreamReply.WEIGHTS, "w")))
-        .containsOnlyKeys("content-type");
+    Map<String, String> head =
+        answer.begin(200, Map.of("content-type", "text/event-stream", StreamReply.WEIGHTS, "w"));
+    KeptAnswer atConnect =
+        Objects.requireNonNull(
+            KeptAnswer.of(new EngineRequest("POST", CHAT, Map.of(), bytes("{}")), budget));
+    var unused = atConnect.begin(200, head);
+
+    assertThat(head).containsEntry(StreamReply.WEIGHTS, "w");
     assertThat(refusal(answer)).isEqualTo(Continuation.Outcome.TURNED_OFF);
+    assertThat(refusal(atConnect)).isEqualTo(Continuation.Outcome.TURNED_OFF);
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.rhizome.node.request.api.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.JobResult;
@@ -13,6 +14,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchLineTest {
+  private static final AnsweringModel NAMED =
+      new AnsweringModel("m", "", "ollama:a80c4f17acd55265");
+
   private static final String BODY = "{ \"model\":\"m\", \"n\":1.0, \"messages\":[{\"é\":\"}\"}]}";
   private static final String LINE =
       "{\"custom_id\":\"a-1\",\"method\":\"POST\",\"url\":\"/v1/chat/completions\",\"body\":"
@@ -42,12 +46,13 @@ class BatchLineTest {
     JobResult answered =
         JobResult.newBuilder()
             .setItem(4)
-            .setAnswer(line.answer("m", 200, bytes("{\"x\": 1.0}\n")))
+            .setAnswer(line.answer("m", NAMED, 200, bytes("{\"x\": 1.0}\n")))
             .build();
     assertThat(new String(JobResultWriter.line(answered), StandardCharsets.UTF_8))
         .isEqualTo(
             "{\"id\":\"batch_req_4\",\"custom_id\":\"a-1\",\"response\":{\"status_code\":200,"
-                + "\"request_id\":\"\",\"body\":{\"x\": 1.0}},\"error\":null}\n");
+                + "\"request_id\":\"\",\"rhizome_model\":\"m\","
+                + "\"rhizome_weights\":\"ollama:a80c4f17acd55265\",\"body\":{\"x\": 1.0}},\"error\":null}\n");
 
     JobResult failed = JobResult.newBuilder().setId("b").setError("no").setBatch(true).build();
     assertThat(new String(JobResultWriter.line(failed), StandardCharsets.UTF_8))
@@ -73,10 +78,10 @@ class BatchLineTest {
   void aResultIsOneLineOfJsonWhateverTheEngineAnswered() throws Exception {
     BatchLine line = BatchLine.read(bytes(LINE));
 
-    assertThat(BatchLine.body(line.answer("m", 200, bytes("{\n\"x\": 1\n}\n"))))
+    assertThat(BatchLine.body(line.answer("m", NAMED, 200, bytes("{\n\"x\": 1\n}\n"))))
         .isEqualTo("{ \"x\": 1 }");
-    assertThat(BatchLine.body(line.answer("m", 200, bytes("a\nb")))).isEqualTo("\"a\\nb\"");
-    assertThat(BatchLine.body(line.answer("m", 200, bytes("")))).isEqualTo("\"\"");
+    assertThat(BatchLine.body(line.answer("m", NAMED, 200, bytes("a\nb")))).isEqualTo("\"a\\nb\"");
+    assertThat(BatchLine.body(line.answer("m", NAMED, 200, bytes("")))).isEqualTo("\"\"");
   }
 
   @Test
