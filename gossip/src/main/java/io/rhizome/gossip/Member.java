@@ -45,7 +45,7 @@ public record Member(
         reachability,
         coordinate,
         relaying,
-        PeerRelease.SINCE_0_6);
+        PeerRelease.SINCE_0_7);
   }
 
   /** Creates a member that needs no relays. */

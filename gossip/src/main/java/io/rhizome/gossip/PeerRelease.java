@@ -10,18 +10,21 @@ public enum PeerRelease {
   BEFORE_0_5,
   /** Release 0.5, or a far member, of which the directory tells no more. */
   SINCE_0_5,
-  SINCE_0_6;
+  SINCE_0_6,
+  SINCE_0_7;
 
   /** The newest gossip protocol of this release. Its packets are those of release 0.5. */
-  public static final int PROTOCOL = 5;
+  public static final int PROTOCOL = 6;
 
   private static final int PROTOCOL_OF_0_5 = 4;
+  private static final int PROTOCOL_OF_0_6 = 5;
 
   /** Returns the release of a member from the newest protocol in its alive record. */
   public static PeerRelease ofProtocol(int protocolMax) {
-    return protocolMax < PROTOCOL_OF_0_5
-        ? BEFORE_0_5
-        : protocolMax < PROTOCOL ? SINCE_0_5 : SINCE_0_6;
+    if (protocolMax < PROTOCOL_OF_0_6) {
+      return protocolMax < PROTOCOL_OF_0_5 ? BEFORE_0_5 : SINCE_0_5;
+    }
+    return protocolMax < PROTOCOL ? SINCE_0_6 : SINCE_0_7;
   }
 
   /** True if the member may run beside this release. */
@@ -41,6 +44,11 @@ public enum PeerRelease {
 
   /** True if it applies a converted table's rules, and embeds images. */
   public boolean runsNewConversions() {
-    return this == SINCE_0_6;
+    return this == SINCE_0_6 || this == SINCE_0_7;
+  }
+
+  /** True if it keeps and exchanges the decisions on what names stand for. */
+  public boolean keepsDecisions() {
+    return this == SINCE_0_7;
   }
 }

@@ -21,6 +21,7 @@ import io.rhizome.node.core.cluster.CloneWatch;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.cluster.PortCertificates;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.discovery.JmdnsMulticast;
 import io.rhizome.node.core.discovery.LanDiscovery;
 import io.rhizome.node.core.discovery.OwnAddress;
@@ -88,6 +89,7 @@ final class ClusterWiring {
   final OperatorProofs proofs;
   final Membership membership;
   final KnownMembers members;
+  final Decisions decisions;
   final SightingsFile sightingsFile;
   final PeerAddresses peerAddresses;
   final Tunnels tunnels;
@@ -169,6 +171,7 @@ final class ClusterWiring {
     shutdown.add(new StateUpkeep(state, loops.timers(), blocking));
     proofs = new OperatorProofs(id, enrolled, runtime::nanos);
     membership = new Membership(id, enrolled, runtime::nanos);
+    decisions = new Decisions(state, blocking);
     sightingsFile = new SightingsFile(state);
     Sightings sightings =
         new Sightings(

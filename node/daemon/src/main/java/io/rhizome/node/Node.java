@@ -34,6 +34,7 @@ import io.rhizome.node.features.batch.JobsFeature;
 import io.rhizome.node.features.bundles.BundlesFeature;
 import io.rhizome.node.features.conflicts.ConflictsFeature;
 import io.rhizome.node.features.console.ConsoleFeature;
+import io.rhizome.node.features.decisions.DecisionsFeature;
 import io.rhizome.node.features.diagnosis.DiagnosisFeature;
 import io.rhizome.node.features.directory.DirectoryFeature;
 import io.rhizome.node.features.drift.DriftFeature;
@@ -251,6 +252,7 @@ public final class Node implements AutoCloseable {
     quorum.setFarNodes(directory::addFarNodesTo);
     callerLookup = directory::findCaller;
     add(new ModelsFeature(node, sites));
+    add(new DecisionsFeature(node));
     UpgradeFeature upgrade =
         add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
     add(new ConflictsFeature(node));
@@ -309,6 +311,7 @@ public final class Node implements AutoCloseable {
         cluster.advertisement,
         cluster.membership,
         cluster.members,
+        cluster.decisions,
         cluster.enrolled,
         cluster.tls,
         cluster.channels,

@@ -14,6 +14,7 @@ import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
@@ -31,6 +32,7 @@ import io.rhizome.node.features.batch.JobsContext;
 import io.rhizome.node.features.bundles.BundlesContext;
 import io.rhizome.node.features.conflicts.ConflictsContext;
 import io.rhizome.node.features.console.ConsoleContext;
+import io.rhizome.node.features.decisions.DecisionsContext;
 import io.rhizome.node.features.diagnosis.DiagnosisContext;
 import io.rhizome.node.features.directory.DirectoryContext;
 import io.rhizome.node.features.drift.DriftContext;
@@ -72,6 +74,7 @@ import org.jspecify.annotations.Nullable;
  * @param state keeps the files that are replaced as a whole
  * @param blocking the shared threads for short tasks that block
  * @param members all admitted nodes, also the absent ones that {@code membership} has forgotten
+ * @param decisions what the names of models stand for
  * @param peers makes unary calls to peers; streams use {@code channels}
  * @param outbound makes HTTP requests that leave the mesh
  * @param revocations the signed revocations that this node obeys, also beyond its policy
@@ -93,6 +96,7 @@ record SharedParts(
     NodeAdvertisement advertisement,
     Membership membership,
     KnownMembers members,
+    Decisions decisions,
     PolicyEnrolledMembers enrolled,
     MeshTls tls,
     MeshChannels channels,
@@ -121,6 +125,7 @@ record SharedParts(
         BundlesContext,
         ConflictsContext,
         ConsoleContext,
+        DecisionsContext,
         DiagnosisContext,
         DirectoryContext,
         DriftContext,

@@ -20,6 +20,8 @@ import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.identity.revocations.RevokingStore;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.mesh.gossip.ExchangePartners;
+import io.rhizome.node.core.mesh.gossip.ExchangeSchedule;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus;
@@ -105,12 +107,12 @@ public final class RevocationsFeature implements Feature {
   }
 
   private ExchangePartners partners(MembershipView view) {
-    return new ExchangePartners(view, node.links().prices()::isLeaf);
+    return new ExchangePartners(view, node.links().prices()::isLeaf, member -> true);
   }
 
   private void onView(MembershipView view) {
     if (node.enrolled().current().isProtected()) {
-      schedule.onView(nanos(), partners(view));
+      schedule.onView(nanos(), view, partners(view).partners());
       driver.wake();
     }
   }

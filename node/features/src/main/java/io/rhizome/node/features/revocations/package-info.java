@@ -3,8 +3,7 @@
  * Passes revocations between nodes, and brings the log of policy in line with them.
  *
  * <p>Start at {@link io.rhizome.node.features.revocations.RevocationsFeature}. {@code
- * ExchangeSchedule} says which peers are due, and {@code RevocationExchange} is one conversation
- * with a peer's {@code RevocationService}.
+ * RevocationExchange} is one conversation with a peer's {@code RevocationService}.
  */
 @NullMarked
 package io.rhizome.node.features.revocations;

@@ -4,6 +4,7 @@ package io.rhizome.node.core.mesh.link;
 import io.grpc.MethodDescriptor;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
 import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
+import io.rhizome.mesh.v1.DecisionServiceGrpc;
 import io.rhizome.mesh.v1.DirectoryServiceGrpc;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
@@ -74,7 +75,7 @@ public final class BackgroundTraffic {
         AcquaintanceServiceGrpc.SERVICE_NAME,
         RevocationServiceGrpc.SERVICE_NAME),
     VOTES(RaftServiceGrpc.SERVICE_NAME),
-    PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME),
+    PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME, DecisionServiceGrpc.SERVICE_NAME),
     ROLLOUTS(RolloutPeerServiceGrpc.SERVICE_NAME, UpgradePeerServiceGrpc.SERVICE_NAME),
     LINKS(LinkUsageServiceGrpc.SERVICE_NAME, LinkProbeServiceGrpc.SERVICE_NAME),
     JOBS(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.revocations;
+package io.rhizome.node.core.mesh.gossip;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the peers with which a node exchanges revocations, so that all members in contact are
- * linked while no node calls all others.
+ * Chooses the peers with which a node exchanges revocations or decisions, so that all members in
+ * contact are linked while no node calls all others.
  *
  * <p>The usable members outside leaves form a ring in the order of their ids, and so do the members
  * of each leaf. A node's <em>partners</em> are the next two in its ring, so that one stolen node
@@ -21,12 +21,15 @@ import java.util.stream.IntStream;
  * members form one ring.
  *
  * @param isLeaf tests the name of a site
+ * @param mayRelay false for a node whose word does not count on every subject. It stays outside the
+ *     first ring, as a node at a leaf does.
  */
-record ExchangePartners(MembershipView view, Predicate<String> isLeaf) {
+public record ExchangePartners(
+    MembershipView view, Predicate<String> isLeaf, Predicate<NodeId> mayRelay) {
   private static final int PARTNERS = 2;
 
   /** Returns the members with which this node compares when it meets them. */
-  Set<NodeId> partners() {
+  public Set<NodeId> partners() {
     Set<NodeId> partners = new TreeSet<>();
     for (List<NodeId> ring : ownRings()) {
       partners.addAll(partnersIn(ring, view.self()));
@@ -35,10 +38,10 @@ record ExchangePartners(MembershipView view, Predicate<String> isLeaf) {
   }
 
   /**
-   * Returns the members that this node tells of a new revocation: its partners, the members at the
+   * Returns the members that this node tells of a change: its partners, the members at the
    * distances 4, 8, 16 and so on in its rings, and the nodes at leaves whose partner it is.
    */
-  Set<NodeId> audience() {
+  public Set<NodeId> audience() {
     Set<NodeId> audience = partners();
     for (List<NodeId> ring : ownRings()) {
       int own = Collections.binarySearch(ring, view.self());
@@ -46,17 +49,21 @@ record ExchangePartners(MembershipView view, Predicate<String> isLeaf) {
         audience.add(ring.get((own + distance) % ring.size()));
       }
     }
-    if (!isAtLeaf(view.self())) {
+    if (!isOutside(view.self())) {
       // A leaf that is away counts too, because it may not notice that it was.
       List<NodeId> core = core();
       view.members().keySet().stream()
-          .filter(node -> isAtLeaf(node) && partnersIn(core, node).contains(view.self()))
+          .filter(node -> isOutside(node) && partnersIn(core, node).contains(view.self()))
           .forEach(audience::add);
     }
     return audience;
   }
 
-  boolean isAtLeaf(NodeId node) {
+  private boolean isOutside(NodeId node) {
+    return isAtLeaf(node) || !mayRelay.test(node);
+  }
+
+  public boolean isAtLeaf(NodeId node) {
     return isLeaf.test(siteOf(node));
   }
 
@@ -65,12 +72,12 @@ record ExchangePartners(MembershipView view, Predicate<String> isLeaf) {
   }
 
   private List<NodeId> core() {
-    return usable(node -> !isAtLeaf(node));
+    return usable(node -> !isOutside(node));
   }
 
   private List<List<NodeId>> ownRings() {
     List<NodeId> core = core();
-    if (!isAtLeaf(view.self())) {
+    if (!isOutside(view.self())) {
       return List.of(core);
     }
     String site = siteOf(view.self());

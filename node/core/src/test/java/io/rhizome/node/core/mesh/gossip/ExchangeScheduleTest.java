@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.revocations;
+package io.rhizome.node.core.mesh.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +46,7 @@ final class ExchangeScheduleTest {
 
   private ExchangePartners at(NodeId self) {
     return new ExchangePartners(
-        new MembershipView(self, 1, members), site -> site.startsWith("ship"));
+        new MembershipView(self, 1, members), site -> site.startsWith("ship"), node -> true);
   }
 
   /** Spreads a revocation past a node that passes nothing on. Returns the calls of each step. */
@@ -92,7 +92,7 @@ final class ExchangeScheduleTest {
     List<NodeId> nodes = add(2, i -> "a");
     NodeId peer = nodes.get(1);
     ExchangeSchedule schedule = new ExchangeSchedule();
-    schedule.onView(0, at(nodes.get(0)));
+    showView(schedule, 0, nodes.get(0));
     assertThat(schedule.takeDue(0)).containsExactly(peer);
     schedule.onEnd(0, peer, true);
     assertThat(schedule.takeDue(SECOND - 1)).isEmpty();
@@ -100,15 +100,20 @@ final class ExchangeScheduleTest {
     schedule.onEnd(SECOND, peer, false);
 
     set(peer, Member.Status.SUSPECT, 1);
-    schedule.onView(SECOND, at(nodes.get(0)));
+    showView(schedule, SECOND, nodes.get(0));
     assertThat(schedule.hasWork()).isFalse();
 
     set(peer, Member.Status.ALIVE, 1L << Integer.SIZE);
-    schedule.onView(SECOND, at(nodes.get(0)));
+    showView(schedule, SECOND, nodes.get(0));
     assertThat(schedule.hasWork()).isTrue();
 
     set(peer, Member.Status.DEAD, 1L << Integer.SIZE);
-    schedule.onView(SECOND, at(nodes.get(0)));
+    showView(schedule, SECOND, nodes.get(0));
     assertThat(schedule.hasWork()).isFalse();
+  }
+
+  private void showView(ExchangeSchedule schedule, long nowNanos, NodeId self) {
+    ExchangePartners choice = at(self);
+    schedule.onView(nowNanos, choice.view(), choice.partners());
   }
 }

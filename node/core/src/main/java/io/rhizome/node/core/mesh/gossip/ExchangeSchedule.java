@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.revocations;
+package io.rhizome.node.core.mesh.gossip;
 
 import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Decides when to exchange revocations with which peer: with a partner that is new or has
- * restarted, and with the audience after this node's revocations have grown. A failed exchange is
- * repeated while the peer is usable. Nothing else is ever due. Thread-safe.
+ * Decides when to exchange with which peer: with a partner that is new or has restarted, and with
+ * the audience after a change. A failed exchange is repeated while the peer is usable. Nothing else
+ * is ever due. Thread-safe.
  */
-final class ExchangeSchedule {
+public final class ExchangeSchedule {
   private static final int MAX_RUNNING = 256;
   private static final Backoff PAUSE_NANOS =
       new Backoff(TimeUnit.SECONDS.toNanos(1), TimeUnit.SECONDS.toNanos(60));
@@ -31,38 +33,41 @@ final class ExchangeSchedule {
 
   private record Attempt(long dueNanos, long pauseNanos) {}
 
-  synchronized void onView(long nowNanos, ExchangePartners choice) {
-    MembershipView view = choice.view();
+  /** Takes the present partners, and returns those that are new or have restarted. */
+  public synchronized List<NodeId> onView(long nowNanos, MembershipView view, Set<NodeId> present) {
+    List<NodeId> met = new ArrayList<>();
     usable = node -> view.member(node).filter(member -> member.status().usable()).isPresent();
     owed.keySet().removeIf(node -> view.member(node).isEmpty());
     Map<NodeId, Long> now = new TreeMap<>();
-    for (NodeId partner : choice.partners()) {
+    for (NodeId partner : present) {
       long start = view.member(partner).orElseThrow().incarnation() >>> Integer.SIZE;
       now.put(partner, start);
       if (!Objects.equals(partners.get(partner), start)) {
         owe(partner, nowNanos);
+        met.add(partner);
       }
     }
     partners = now;
+    return met;
   }
 
   /** Makes an exchange due at a time, unless it is due earlier. */
-  synchronized void owe(NodeId peer, long dueNanos) {
+  public synchronized void owe(NodeId peer, long dueNanos) {
     owed.merge(
         peer, new Attempt(dueNanos, 0), (was, next) -> was.dueNanos() - dueNanos < 0 ? was : next);
   }
 
-  /** Notes that a peer has found its revocations equal to this node's. */
-  synchronized void onAgreed(NodeId peer) {
+  /** Notes that a peer has found its state equal to this node's. */
+  public synchronized void onAgreed(NodeId peer) {
     owed.remove(peer);
   }
 
-  synchronized boolean hasWork() {
+  public synchronized boolean hasWork() {
     return owed.keySet().stream().anyMatch(usable);
   }
 
   /** Returns the peers to call now. Report the end of each to {@link #onEnd}. */
-  synchronized List<NodeId> takeDue(long nowNanos) {
+  public synchronized List<NodeId> takeDue(long nowNanos) {
     List<NodeId> due =
         owed.entrySet().stream()
             .filter(each -> nowNanos - each.getValue().dueNanos() >= 0)
@@ -74,7 +79,7 @@ final class ExchangeSchedule {
     return due;
   }
 
-  synchronized void onEnd(long nowNanos, NodeId peer, boolean failed) {
+  public synchronized void onEnd(long nowNanos, NodeId peer, boolean failed) {
     Attempt ended = running.remove(peer);
     if (failed && ended != null) {
       long pauseNanos = PAUSE_NANOS.next(ended.pauseNanos());
