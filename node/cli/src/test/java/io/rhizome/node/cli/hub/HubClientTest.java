@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A hub and the server that it keeps large files on, both on loopback. Statuses and headers are
@@ -50,12 +53,14 @@ class HubClientTest {
   private HttpServer storage;
   private HubClient client;
   private int bytesUntilBreak = Integer.MAX_VALUE;
+  private int rangeStatus = 206;
+  private int rangeUnit = 1;
 
   @TempDir Path folder;
 
   @BeforeEach
   void start() throws Exception {
-    Arrays.fill(CONTENT, (byte) 7);
+    new Random(1).nextBytes(CONTENT);
     storage = server();
     storage.createContext("/", this::store);
     hub = server();
@@ -133,7 +138,12 @@ class HubClientTest {
     String range = exchange.getRequestHeaders().getFirst("Range");
     requests.add("storage " + exchange.getRequestHeaders().getFirst("Authorization") + " " + range);
     int from = range == null ? 0 : Integer.parseInt(range.replaceAll("\\D", ""));
-    exchange.sendResponseHeaders(range == null ? 200 : 206, CONTENT.length - from);
+    from -= from % rangeUnit;
+    if (range != null) {
+      String sent = "bytes %d-%d/%d".formatted(from, CONTENT.length - 1, CONTENT.length);
+      exchange.getResponseHeaders().set("Content-Range", sent);
+    }
+    exchange.sendResponseHeaders(range == null ? 200 : rangeStatus, CONTENT.length - from);
     int length = Math.min(CONTENT.length - from, bytesUntilBreak);
     exchange.getResponseBody().write(CONTENT, from, length);
     exchange.getResponseBody().flush();
@@ -169,6 +179,29 @@ class HubClientTest {
     Path file = client.fetch(snapshot, snapshot.model(""), folder, SILENT);
     assertThat(file).hasBinaryContent(CONTENT);
     assertThat(requests.get(3)).startsWith("storage null bytes=").isNotEqualTo("storage null null");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"200,1", "206,4096", "200,1000000"})
+  void writesARangeWhereItsHeaderSays(int status, int unit) throws Exception {
+    rangeStatus = status;
+    rangeUnit = unit;
+    Files.write(folder.resolve("model.onnx.part"), Arrays.copyOf(CONTENT, 100_000));
+
+    Path file = client.fetch(snapshot(), snapshot().model(""), folder, SILENT);
+
+    assertThat(file).hasBinaryContent(CONTENT);
+    assertThat(requests).containsExactly("hub Bearer secret", "storage null bytes=100000-");
+  }
+
+  @Test
+  void startsAnewIfAResumedFileHasAnotherChecksum() throws Exception {
+    Files.write(folder.resolve("model.onnx.part"), new byte[100_000]);
+
+    Path file = client.fetch(snapshot(), snapshot().model(""), folder, SILENT);
+
+    assertThat(file).hasBinaryContent(CONTENT);
+    assertThat(requests).endsWith("storage null null");
   }
 
   @Test
