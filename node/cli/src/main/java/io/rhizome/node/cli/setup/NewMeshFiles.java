@@ -46,7 +46,10 @@ public final class NewMeshFiles {
       Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]{0,252})|[0-9A-Fa-f:]{2,45}");
   private static final String LOOPBACK = "127.0.0.1";
   private static final String ANY = "0.0.0.0";
-  private static final int MAX_NODES = PolicyLimits.MAX_CHANGES - 3;
+
+  /** The first commit also holds the founding, the mesh key, the operator and the protection. */
+  private static final int MAX_NODES = PolicyLimits.MAX_CHANGES - 4;
+
   private static final int MAX_SEEDS = 3;
   private static final int MAX_PORT = 65535;
 

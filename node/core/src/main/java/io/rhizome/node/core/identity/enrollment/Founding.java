@@ -72,10 +72,12 @@ public record Founding(String mesh, List<Change> changes) {
     return new Founding(mesh, all);
   }
 
-  /** Returns this proposal for a protected mesh; unchanged if it has no room for that. */
+  /** Returns this proposal for a protected mesh. Throws {@link ConfigException} if it is full. */
   public Founding protectedBy(Collection<Roster.Entry> operators) {
     if (changes.size() == PolicyLimits.MAX_CHANGES) {
-      return this;
+      throw new ConfigException(
+          "a protected mesh is founded with at most %d resources, not %d; remove a node from the roster and let it join with a token, or remove default-placement.yaml. If the mesh runs already, write the comment '# protect: false' into the roster"
+              .formatted(PolicyLimits.MAX_CHANGES - 1, changes.size()));
     }
     String body = ProtectionBody.ofFounding(operators, changes).text();
     return with(List.of(Change.put(PolicySnapshot.PROTECTION, body, Change.ABSENT)));
