@@ -11,6 +11,7 @@ import io.rhizome.client.calls.JobFollower;
 import io.rhizome.client.calls.JobProtocol;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.KnownMesh;
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.client.calls.MeshConnection;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.client.calls.NodeAddress;
@@ -188,12 +189,21 @@ public final class RhizomeClient implements AutoCloseable {
       throw new IllegalStateException(
           "pushing a model needs an operator's key: connect with operatorKey(FILE)");
     }
+    for (Path file : model.files().values()) {
+      LinkedFiles.requireInOwnFolder(file);
+    }
     Identity signer = Identity.load(operatorKey);
     return mesh.atOneNode(node -> push(node, signer, name, model));
   }
 
   private static long push(NodeClient node, Identity signer, String name, ModelBundle model)
       throws IOException, InterruptedException {
+    Manifest earlier = node.newestManifest(name).orElse(null);
+    if (earlier != null && !(earlier.preprocess().isEmpty() && earlier.postprocess().isEmpty())) {
+      throw new IllegalStateException(
+          "version %d of '%s' has steps that this push would drop; use: rhizome model push"
+              .formatted(earlier.version(), name));
+    }
     Manifest manifest =
         new Manifest(
             name,

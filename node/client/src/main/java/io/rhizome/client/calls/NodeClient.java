@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -22,7 +23,9 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.OperatorProof;
 import io.rhizome.node.keys.TlsProfile;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.store.Manifest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AlertServiceGrpc;
@@ -57,6 +60,7 @@ import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.ProblemServiceGrpc;
 import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
+import io.rhizome.v1.ShowModelRequest;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.StoreServiceGrpc;
@@ -71,7 +75,9 @@ import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import javax.net.ssl.SSLException;
@@ -93,6 +99,11 @@ public final class NodeClient implements AutoCloseable {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final int MAX_HOLDERS_ASKED = 3;
+
+  /** The client of the node at the other end of the connection. */
+  private final NodeClient entry;
 
   private final NodeAddress address;
   private final String name;
@@ -127,6 +138,7 @@ public final class NodeClient implements AutoCloseable {
                 MetadataUtils.newAttachHeadersInterceptor(headers))
             .build();
     this.channel = connection;
+    this.entry = this;
   }
 
   /** Creates a client for a peer that uses the connection of {@code entry}. */
@@ -135,6 +147,7 @@ public final class NodeClient implements AutoCloseable {
     this.address = entry.address.forPeer(peer);
     this.name = relayed ? peer.getLabelsOrDefault("name", id.shortName()) : address.toString();
     this.credentials = entry.credentials.expecting(id);
+    this.entry = entry;
     this.trust = entry.trust;
     this.connection = entry.connection;
     this.channel = relayed ? new RelayedChannel(id, entry::authenticated) : connection;
@@ -276,6 +289,40 @@ public final class NodeClient implements AutoCloseable {
                 .mapToLong(ModelHeld::getVersion))
         .max()
         .orElse(0);
+  }
+
+  /** Returns the manifest of a model's newest version; empty unless one of its holders answers. */
+  public Optional<Manifest> newestManifest(String name) {
+    ModelInfo newest =
+        admin().listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream()
+            .filter(model -> model.getName().equals(name))
+            .filter(model -> model.getReadyOnCount() + model.getStoredOnCount() > 0)
+            .max(Comparator.comparingLong(ModelInfo::getVersion))
+            .orElse(null);
+    if (newest == null) {
+      return Optional.empty();
+    }
+    ShowModelRequest request =
+        ShowModelRequest.newBuilder().setName(name).setVersion(newest.getVersion()).build();
+    return nodes().stream()
+        .filter(
+            node ->
+                newest.getReadyOnList().contains(node.getNodeId())
+                    || newest.getStoredOnList().contains(node.getNodeId()))
+        .sorted(Comparator.comparing(node -> !node.getSelf()))
+        .limit(MAX_HOLDERS_ASKED)
+        .flatMap(holder -> manifestAt(holder, request).stream())
+        .findFirst();
+  }
+
+  private Optional<Manifest> manifestAt(NodeInfo holder, ShowModelRequest request) {
+    NodeClient node = holder.getSelf() ? this : new NodeClient(entry, holder, true);
+    try {
+      ByteString manifest = node.admin().showModel(request).getSigned().getManifest();
+      return Optional.of(ManifestJson.parse(manifest.toByteArray()));
+    } catch (StatusRuntimeException | IllegalArgumentException e) {
+      return Optional.empty();
+    }
   }
 
   /** Adds a proof to a read if an operator key is configured. Relayed reads prove it at entry. */

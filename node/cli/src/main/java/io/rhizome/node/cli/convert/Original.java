@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.node.cli.hub.HubSnapshot;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.core.models.loading.ModelFormat;
@@ -40,6 +41,14 @@ public record Original(Path path, Kind kind, String code) {
           "tokenizer_config.json",
           "preprocessor_config.json",
           "processor_config.json");
+
+  /** The settings, vocabularies, code and weights that the libraries read from a folder. */
+  private static final Pattern LOADED =
+      Pattern.compile(
+          "(?s).*\\.(json|txt|model|codes|spm|tiktoken|tokenizer|jinja|py|safetensors|bin|pth)");
+
+  /** A module of sentence-transformers may hold the folders of further modules. */
+  private static final int MODULE_DEPTH = 3;
 
   private static final String SAFE_WEIGHTS = ".*\\.safetensors";
   private static final String PICKLED_WEIGHTS = "pytorch_model.*\\.bin";
@@ -113,6 +122,52 @@ public record Original(Path path, Kind kind, String code) {
       throw new ConfigException(
           "%s generates text (%s), which nodes do only with GGUF files. Pull a repository with those, or run it in an engine such as Ollama or vLLM, and attach that: rhizome engine add URL"
               .formatted(name, architecture));
+    }
+  }
+
+  /** Returns whether a folder has an embedder with further modules, such as a Dense layer. */
+  public static boolean hasLayersAfterPooling(Path folder) throws IOException {
+    List<String> modules =
+        settings(folder.resolve(SENTENCE_MODULES)).findValuesAsText("type").stream()
+            .map(type -> type.replaceFirst(".*\\.", ""))
+            .toList();
+    return modules.contains("Pooling")
+        && !List.of("Transformer", "Pooling", "Normalize").containsAll(modules);
+  }
+
+  /**
+   * Throws {@link ConfigException} if the model's library might read a file outside its folder:
+   * through a link, or by a path in its settings.
+   */
+  public void requireOwnFiles() throws IOException {
+    if (!Files.isDirectory(path)) {
+      LinkedFiles.requireInOwnFolder(path);
+      return;
+    }
+    requireOwnFiles(path, 1);
+    for (String module : settings(path.resolve(SENTENCE_MODULES)).findValuesAsText("path")) {
+      if (!module.isEmpty() && Files.isDirectory(path.resolve(module))) {
+        requireOwnFiles(path.resolve(module), MODULE_DEPTH);
+      }
+    }
+  }
+
+  private void requireOwnFiles(Path folder, int depth) throws IOException {
+    LinkedFiles.requireInside(List.of(folder), path);
+    List<Path> files;
+    try (Stream<Path> all = Files.walk(folder.toRealPath(), depth)) {
+      files =
+          all.filter(file -> depth > 1 || LOADED.matcher(file.toString()).matches())
+              .sorted()
+              .toList();
+    }
+    LinkedFiles.requireInside(files, path);
+    for (Path index : files) {
+      if (index.toString().endsWith(".index.json")) {
+        Stream<String> shards =
+            settings(index).path("weight_map").valueStream().map(JsonNode::asText);
+        LinkedFiles.requireInside(shards.distinct().map(index::resolveSibling).toList(), path);
+      }
     }
   }
 

@@ -152,6 +152,11 @@ public record HubSnapshot(
     return path.endsWith(ONNX) || path.endsWith(GGUF);
   }
 
+  /** Returns whether the repository has weights for its first module. */
+  public boolean hasWeights() {
+    return weightFiles().stream().anyMatch(file -> !file.path().contains("/"));
+  }
+
   /** Returns whether a file holds weights that need the repository's other files. */
   public static boolean isWeights(String path) {
     return SAFE_WEIGHTS.matcher(path).matches() || PICKLED_WEIGHTS.matcher(path).matches();

@@ -2,7 +2,8 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.client.ModelBundle;
-import io.rhizome.node.cli.servers.LinkedFiles;
+import io.rhizome.client.calls.LinkedFiles;
+import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -56,55 +56,50 @@ record LocalModel(
   private static final List<String> ONNX_FOLDERS = List.of("", ONNX_FOLDER);
 
   /**
-   * Reads a model from a file or folder. A link that leaves the folder gets only a warning, because
-   * scripts for release 0.4 may push such models, as from the cache of DVC.
+   * Reads a model from a file or folder.
    *
    * @param described true if the user declares inputs and outputs, so they are not read from the
    *     file
    */
   static LocalModel read(Path given, boolean described) throws IOException, ModelException {
-    Path file = Files.isDirectory(given) ? onnxIn(given) : given;
-    return read(file, described, folderOf(file), links -> {});
+    return Files.isDirectory(given)
+        ? read(onnxIn(given), described, given)
+        : read(given, described, given.toAbsolutePath().resolveSibling(""));
   }
 
-  /** Reads a model whose other files may be links into a wider folder, as Triton's versions may. */
+  /**
+   * Reads a model whose files may be links within {@code home}, which for Triton holds all
+   * versions.
+   */
   static LocalModel read(Path file, boolean described, Path home)
-      throws IOException, ModelException {
-    return read(file, described, home, LinkedFiles::requireNone);
-  }
-
-  private static LocalModel read(
-      Path file, boolean described, Path home, Consumer<List<String>> checkLinks)
       throws IOException, ModelException {
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new ConfigException(file + ": no such file, or not readable");
     }
+    Path[] homes = {home, withoutOnnxFolder(home)};
+    LinkedFiles.requireInside(List.of(file), homes);
     String engine = ModelFile.engineOf(file);
     if (engine.equals(GgufOptions.ENGINE)) {
-      return readGguf(file);
+      return readGguf(file, homes);
     }
     ModelBundle model;
     List<String> warnings = new ArrayList<>();
-    List<String> links = new ArrayList<>();
     List<String> optional = List.of();
-    links.addAll(LinkedFiles.describeOutside(home, folderOf(file), TaskType.allFiles()));
-    TaskFiles repository = TaskFiles.in(folderOf(file));
+    Path folder = folderOf(file);
+    LinkedFiles.requireInside(TaskType.allFiles().stream().map(folder::resolve).toList(), homes);
+    TaskFiles repository = TaskFiles.in(folder);
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
-      links.addAll(
-          LinkedFiles.describeOutside(
-              home, file.toAbsolutePath().resolveSibling(""), onnx.externalFiles()));
+      LinkedFiles.requireInside(model.files().values(), homes);
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       if (onnx.findsOnlyAsciiWords()) {
         warnings.add(ASCII_WORDS);
       }
     }
-    checkLinks.accept(links);
-    links.forEach(link -> warnings.add("warning: " + link));
     return new LocalModel(
         model.engine(),
         model.files(),
@@ -120,11 +115,12 @@ record LocalModel(
   /**
    * Reads all parts of a GGUF model. A manifest needs tensors, so two stand for the HTTP bodies.
    */
-  private static LocalModel readGguf(Path file) throws ModelException {
+  private static LocalModel readGguf(Path file, Path[] homes) throws IOException, ModelException {
     List<Path> parts =
         GgufFile.partNames(String.valueOf(file.getFileName())).stream()
             .map(file::resolveSibling)
             .toList();
+    LinkedFiles.requireInside(parts, homes);
     List<String> names =
         parts.size() == 1 ? List.of("model.gguf") : GgufFile.partNames("model", parts.size());
     SortedMap<String, Path> files = new TreeMap<>();
@@ -160,8 +156,22 @@ record LocalModel(
    * folder.
    */
   private static Path folderOf(Path file) {
-    Path folder = file.toAbsolutePath().resolveSibling("");
-    return folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder;
+    return withoutOnnxFolder(file.toAbsolutePath().resolveSibling(""));
+  }
+
+  private static Path withoutOnnxFolder(Path folder) {
+    return folder.endsWith(ONNX_FOLDER) ? folder.toAbsolutePath().resolveSibling("") : folder;
+  }
+
+  /**
+   * Returns whether an ONNX file lacks layers of its embedder, such as a Dense one. The export of
+   * sentence-transformers holds only the first module, and nodes add only pooling and normalizing.
+   */
+  static boolean lacksLayers(Path given) throws IOException {
+    Path file = Files.isDirectory(given) ? onnxFilesIn(given).get(0) : given;
+    return Original.hasLayersAfterPooling(folderOf(file))
+        && OnnxFile.read(file).outputs().stream()
+            .noneMatch(output -> output.name().equals("sentence_embedding"));
   }
 
   /** Returns a copy with additional files, keyed by their names in the manifest. */

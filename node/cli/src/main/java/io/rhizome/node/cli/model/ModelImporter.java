@@ -3,11 +3,11 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.cli.servers.LinkedFiles;
 import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.cli.servers.TorchServeArchive;
 import io.rhizome.node.cli.servers.TritonFolder;
@@ -15,7 +15,6 @@ import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.tables.TableSchema;
-import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.request.api.json.TableFields;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -42,9 +41,6 @@ final class ModelImporter {
   private static final Pattern ONLY_FILE =
       Pattern.compile("model\\.(pkl|joblib|xgb|ubj|bst|lgb|json|txt|pt2)");
 
-  /** A conversion writes the lines of these files into the tokenizer. */
-  private static final List<String> VOCABULARIES = List.of("vocab.txt", "merges.txt");
-
   @Mixin ModelPublisher publisher = new ModelPublisher();
 
   /**
@@ -59,7 +55,8 @@ final class ModelImporter {
       if (!Files.isDirectory(given)) {
         return publishFile(given, name, own, work, spec);
       }
-      if (LocalModel.hasOnnx(given)) {
+      if (LocalModel.hasOnnx(given)
+          && !(LocalModel.lacksLayers(given) && Original.ofFolder(given).isPresent())) {
         return publisher.publish(own, LocalModel.read(given, publisher.describesAll()), work, spec);
       }
       if (TritonFolder.isModel(given)) {
@@ -72,7 +69,7 @@ final class ModelImporter {
       List<Path> models = TritonFolder.modelsIn(given);
       return models.isEmpty()
           ? publishFile(onlyFileIn(given), name, own, work, spec)
-          : publishRepository(models, name, work, spec);
+          : publishRepository(given, models, name, work, spec);
     }
   }
 
@@ -87,6 +84,7 @@ final class ModelImporter {
     }
     ModelFormat format = ModelFile.formatOf(file);
     if (format == ModelFormat.TORCHSERVE) {
+      LinkedFiles.requireInOwnFolder(file);
       ServerModel model = TorchServeArchive.read(file, publisher.describesAll(), work.newFolder());
       return publishVersions(List.of(model), name, work, spec);
     }
@@ -103,9 +101,8 @@ final class ModelImporter {
       throws Exception {
     ConversionOptions conversion = publisher.conversion;
     conversion.requirePrecisionFits(original);
+    original.requireOwnFiles();
     conversion.requireConsent(original);
-    LinkedFiles.requireInside(original.path(), original.path(), TaskType.allFiles());
-    LinkedFiles.requireInside(original.path(), original.path(), VOCABULARIES);
     PrintWriter err = spec.commandLine().getErr();
     int status = publisher.requireReachable(name, err);
     if (status != 0) {
@@ -142,7 +139,8 @@ final class ModelImporter {
   }
 
   /** A model that nodes cannot run does not keep the others back. */
-  private int publishRepository(List<Path> models, String name, WorkFolder work, CommandSpec spec)
+  private int publishRepository(
+      Path repository, List<Path> models, String name, WorkFolder work, CommandSpec spec)
       throws Exception {
     if (models.size() > 1 && !name.isEmpty()) {
       throw new ConfigException(
@@ -156,6 +154,7 @@ final class ModelImporter {
     }
     for (Path folder : models) {
       try {
+        LinkedFiles.requireInside(List.of(folder), repository);
         status =
             Math.max(
                 status,

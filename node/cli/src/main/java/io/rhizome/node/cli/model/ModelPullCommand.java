@@ -180,7 +180,26 @@ final class ModelPullCommand implements Callable<Integer> {
       hub.fetch(snapshot, snapshot.beside(chosen, beside), folder, bar());
     }
     new TaskFilesDownload(hub, folder, err()).fetch(snapshot);
-    return model;
+    return file.isEmpty() && LocalModel.lacksLayers(model)
+        ? fetchWithAllLayers(hub, snapshot, folder)
+        : model;
+  }
+
+  /** Downloads the weights of a repository, or else those of its original. */
+  private Path fetchWithAllLayers(HubClient hub, HubSnapshot snapshot, Path folder)
+      throws IOException {
+    HubSnapshot source =
+        snapshot.hasWeights() || snapshot.convertedFrom().isEmpty()
+            ? snapshot
+            : hub.list(HubReference.parse(HUB_SCHEME + snapshot.convertedFrom()));
+    String fault = "the ONNX file lacks layers that modules.json lists";
+    if (!source.hasWeights()) {
+      throw new ConfigException(
+          "%s, and %s has no weights to convert; pull the original model, or name the ONNX file with --file to send it tensors"
+              .formatted(fault, source.repository()));
+    }
+    err().printf("%s, so the weights of %s are converted%n", fault, source.repository());
+    return fetchOriginal(hub, source, folder);
   }
 
   /**

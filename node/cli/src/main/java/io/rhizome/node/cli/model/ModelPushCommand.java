@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
@@ -88,6 +89,7 @@ final class ModelPushCommand implements Callable<Integer> {
       if (!Files.isRegularFile(file)) {
         throw new ConfigException(file + ": no such file");
       }
+      LinkedFiles.requireInOwnFolder(file);
       return builtIn(TIMER, new TreeMap<>(Map.of("weights", file)));
     }
     if (engine != null && !FILE_ENGINES.contains(engine)) {

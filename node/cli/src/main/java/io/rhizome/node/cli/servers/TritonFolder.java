@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.servers;
 
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.Reshapes;
 import io.rhizome.node.executor.local.TopClasses;
@@ -51,6 +52,7 @@ public final class TritonFolder {
     this.work = work;
     this.folder = folder;
     Path file = folder.resolve(CONFIG);
+    LinkedFiles.requireInside(List.of(file), folder);
     this.config =
         TextMessage.parse(file.toString(), Files.exists(file) ? TextFiles.read(file) : "");
     this.maxBatchSize = config.number("max_batch_size", 0);
@@ -176,7 +178,7 @@ public final class TritonFolder {
   /** Nodes read labels as UTF-8 without a byte order mark. */
   private void addLabels(String name, String labelFile) throws IOException {
     Path file = inside(folder, labelFile, "label_filename");
-    LinkedFiles.requireInside(folder, folder, List.of(labelFile));
+    LinkedFiles.requireInside(List.of(file), folder);
     labels.put(name, Files.writeString(work.resolve(name), TextFiles.read(file)));
   }
 

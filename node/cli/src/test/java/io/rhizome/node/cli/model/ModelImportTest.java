@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -140,17 +141,70 @@ class ModelImportTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
-  void pushesLinkedWeightsOfAPlainModelWithAWarning() throws Exception {
-    Path folder = Files.createDirectory(dir.resolve("net"));
-    Files.copy(EXTERNAL, folder.resolve("model.onnx"));
-    Files.createSymbolicLink(
-        folder.resolve("external.onnx_data"),
-        EXTERNAL.toAbsolutePath().resolveSibling("external.onnx_data"));
+  void followsNoLinkOutOfTheFolderInAnyFormat() throws Exception {
+    Path own = Files.createDirectories(dir.resolve("own/net"));
+    Path onnx = Files.copy(MODELS.resolve("digits.onnx"), own.resolve("model.onnx"));
+    Path weights = link("weights/external.onnx_data", onnx).resolveSibling("");
+    Files.copy(EXTERNAL, weights.resolve("model.onnx"));
+    Path gguf = link("gguf/m-00002-of-00002.gguf", onnx).resolveSibling("m-00001-of-00002.gguf");
+    Files.writeString(gguf, "GGUF\3\0\0\0");
+    Path version = triton("version", "");
+    Files.createSymbolicLink(version.resolve("1"), own);
+    link("library/net", triton("elsewhere", "", 1));
+    link("shard/model.safetensors", onnx);
+    link("pieces/spiece.model", onnx);
+    link("module/2_Dense", own);
+    Files.createDirectory(dir.resolve("index"));
+    Files.writeString(dir.resolve("module/modules.json"), "[{\"path\":\"2_Dense\"}]");
+    Files.writeString(
+        dir.resolve("index/model.safetensors.index.json"),
+        "{\"weight_map\":{\"a\":\"../own/net/model.onnx\"}}");
+    List<Path> originals =
+        Stream.of("shard", "pieces", "module", "index").map(dir::resolve).toList();
+    for (Path folder : originals) {
+      Files.writeString(folder.resolve("config.json"), "{}");
+      Files.writeString(folder.resolve("a.safetensors"), "");
+    }
+    List<Path> models = new ArrayList<>(originals);
+    models.addAll(
+        List.of(
+            weights,
+            gguf,
+            version,
+            dir.resolve("library"),
+            link("folder/onnx", own).resolveSibling(""),
+            link("file/model.onnx", onnx).resolveSibling(""),
+            link("torch/model.pt", MODELS.resolve("digits.pt").toAbsolutePath()),
+            link("pickle/model.pkl", Files.write(own.resolve("p"), new byte[] {-128, 4, -107}))));
 
-    CliRun run = push(folder);
+    for (Path model : models) {
+      CliRun run = push(model);
+      assertThat(run.status()).as("%s", model).isNotZero();
+      assertThat(run.err()).as("%s", model).contains("outside the model's folder");
+    }
+    String labels = "--labels=" + link("labels/names.txt", dir.resolve("operator.key"));
+    assertThat(push(onnx, "--postprocess=topk(1)", labels).err()).contains("outside the model's");
+    assertThat(push(link("mine", own)).status()).as("the user's link to a folder").isZero();
+  }
 
-    assertThat(run.status()).as(run.err()).isZero();
-    assertThat(run.err()).containsPattern("warning: .*onnx_data, outside the model's folder");
+  private Path link(String name, Path target) throws IOException {
+    Files.createDirectories(dir.resolve(name).getParent());
+    return Files.createSymbolicLink(dir.resolve(name), target);
+  }
+
+  @Test
+  void takesTheWeightsIfTheOnnxFileLacksADenseLayer() throws Exception {
+    Path folder = Files.createDirectories(dir.resolve("embedder/onnx")).resolveSibling("");
+    Files.copy(MODELS.resolve("digits.onnx"), folder.resolve("onnx/model.onnx"));
+    Files.writeString(folder.resolve("config.json"), "{}");
+    Files.writeString(folder.resolve("pytorch_model.bin"), "");
+    String modules =
+        "[{\"type\":\"sentence_transformers.models.Pooling\"},{\"type\":\"sentence_transformers.models.%s\"}]";
+
+    Files.writeString(folder.resolve("modules.json"), modules.formatted("Normalize"));
+    assertThat(push(folder).status()).isZero();
+    Files.writeString(folder.resolve("modules.json"), modules.formatted("Dense"));
+    assertThat(push(folder).err()).contains("pickled weights", "--trust-code");
   }
 
   @Test
