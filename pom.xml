@@ -49,6 +49,7 @@
     <!-- The libtorch build to ship; a profile below follows the machine's architecture. -->
     <pytorch.native.classifier>linux-x86_64</pytorch.native.classifier>
     <imageio-webp.version>3.12.0</imageio-webp.version>
+    <libwebp-imageio.version>0.11.0</libwebp-imageio.version>
     <jna.version>5.17.0</jna.version>
     <onnxruntime.version>1.29.0</onnxruntime.version>
     <!-- Libraries. -->
@@ -278,6 +279,17 @@
         <groupId>com.twelvemonkeys.imageio</groupId>
         <artifactId>imageio-webp</artifactId>
         <version>${imageio-webp.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.usefulness</groupId>
+        <artifactId>webp-imageio</artifactId>
+        <version>${libwebp-imageio.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.jetbrains</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.linecorp.armeria</groupId>

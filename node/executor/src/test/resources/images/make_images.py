@@ -106,8 +106,6 @@ def main():
 
     def golden(name, mode, size=None):
         opened = ImageOps.exif_transpose(Image.open(HERE / name))
-        if opened.mode == "I;16":  # Pillow would clip instead of scaling
-            opened = Image.fromarray((np.asarray(opened) >> 8).astype(np.uint8))
         wanted = opened.convert("L" if mode == "gray" else "RGB")
         if size:
             wanted = wanted.resize((size[1], size[0]), Image.Resampling.BILINEAR)

@@ -24,6 +24,7 @@ exif = Image.Exif()
 exif[0x0112] = 6
 small.transpose(Image.Transpose.ROTATE_90).save("photo-turned.webp", quality=95, exif=exif)
 photo(1600, 1200).save("photo-2mp.webp", quality=80)
+photo(400, 300).resize((1600, 1200), Image.Resampling.NEAREST).save("photo-2mp-lossless.webp", lossless=True)
 
 # Fine detail, so that the AC coefficients matter.
 detail = Image.frombytes("L", (50, 37), random.Random(2).randbytes(1850)).resize((200, 148), Image.Resampling.BICUBIC)

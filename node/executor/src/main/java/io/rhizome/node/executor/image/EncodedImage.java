@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param width the stored width in pixels, 1 to 65,535
  * @param height the stored height in pixels, 1 to 65,535
  * @param pixelBytes the size of a decoded pixel; 0 if nothing is decoded
+ * @param colours the meaning of the decoded samples
  * @param orientation the transform that makes the image upright
  */
 public record EncodedImage(
@@ -22,6 +23,7 @@ public record EncodedImage(
     int width,
     int height,
     int pixelBytes,
+    Colours colours,
     Orientation orientation) {
   /** The maximum size of all pixels of an image: 89 million of 8-bit RGB. */
   public static final long MAX_DECODED_BYTES = 256L << 20;
@@ -31,6 +33,9 @@ public record EncodedImage(
 
   /** The maximum size of a reduced image, which is still larger than the inputs of models. */
   static final long MAX_REDUCED_BYTES = 16L << 20;
+
+  /** The most that a stripped copy adds to a file, such as the standard tables of JPEG. */
+  private static final int MAX_ADDED_BYTES = 1 << 10;
 
   /** JPEG's own limit, and ours for other formats. */
   private static final int MAX_SIDE = 65_535;
@@ -69,7 +74,7 @@ public record EncodedImage(
       return switch (format) {
         case BMP -> new BmpFile(file).image();
         case GIF -> new GifFile(file).image();
-        case TIFF, TIFF_BIG_ENDIAN -> new TiffFile(file).image();
+        case TIFF, TIFF_BIG_ENDIAN, BIG_TIFF, BIG_TIFF_BIG_ENDIAN -> new TiffFile(file).image();
         default -> throw new ImageException(format.advice());
       };
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
@@ -84,7 +89,7 @@ public record EncodedImage(
     }
     YuvImage frame = YuvImage.parse(input);
     return new EncodedImage(
-        input, Coding.RAW, frame.width(), frame.height(), 0, Orientation.UPRIGHT);
+        input, Coding.RAW, frame.width(), frame.height(), 0, Colours.PLAIN, Orientation.UPRIGHT);
   }
 
   private static EncodedImage walk(ByteBuffer file, @Nullable ByteBuffer stripped)
@@ -108,13 +113,20 @@ public record EncodedImage(
         || coding == Coding.PROGRESSIVE_JPEG;
   }
 
-  /** True for a JPEG of four inks, coded as CMYK or as YCCK. */
-  boolean isCmyk() {
-    return isJpeg() && pixelBytes == CmykColours.INKS;
+  /** True for a JPEG whose colours the decoder must leave as they are coded. */
+  boolean staysCoded() {
+    return isJpeg() && colours != Colours.PLAIN;
   }
 
   EncodedImage withoutOrientation() {
-    return new EncodedImage(file, coding, width, height, pixelBytes, Orientation.UPRIGHT);
+    return new EncodedImage(file, coding, width, height, pixelBytes, colours, Orientation.UPRIGHT);
+  }
+
+  /** Returns the image as OpenCV reads it, which takes the upper 8 bits of 16-bit gray. */
+  public EncodedImage asInOpenCv() {
+    return colours == Colours.DEEP_GRAY && pixelBytes == Short.BYTES
+        ? new EncodedImage(file, coding, width, height, pixelBytes, Colours.PLAIN, orientation)
+        : this;
   }
 
   /** Returns the region of all stored pixels. */
@@ -131,7 +143,7 @@ public record EncodedImage(
     if (coding == Coding.TIFF) {
       return new TiffFile(file).stripped();
     }
-    ByteBuffer stripped = ByteBuffer.allocate(file.remaining());
+    ByteBuffer stripped = ByteBuffer.allocate(file.remaining() + MAX_ADDED_BYTES);
     walk(file, stripped);
     return stripped.flip();
   }
@@ -174,7 +186,7 @@ public record EncodedImage(
       decoder = ProgressiveJpeg.workingBytes(this);
     } else if (coding == Coding.TIFF) {
       decoder = new TiffFile(file).workingBytes();
-    } else if (isWebp() && WebpPixels.isSmall(this)) {
+    } else if (isWebp()) {
       decoder = WebpPixels.workingBytes(this);
     }
     return decodedBytes(step) + decoder + file.remaining();

@@ -35,7 +35,7 @@ final class GifCodes {
   GifCodes(ByteBuffer in) throws IOException {
     this.in = in;
     int depth = nextByte();
-    if (depth < 2 || depth > Byte.SIZE) {
+    if (depth < 2 || 1 << Math.min(depth, Short.SIZE) >= MAX_CODES) {
       throw new IOException("its pixels have %d bits".formatted(depth));
     }
     clear = 1 << depth;

@@ -18,6 +18,7 @@ import java.util.Arrays;
 final class GifFile {
   private static final int SIGNATURE_BYTES = 6;
   private static final int EXTENSION = 0x21;
+  private static final int TRAILER = 0x3b;
   private static final int FRAME = 0x2c;
   private static final byte GRAPHIC_CONTROL = (byte) 0xf9;
   private static final int HAS_PALETTE = 0x80;
@@ -46,25 +47,29 @@ final class GifFile {
     int height = in.getChar();
     int canvasFlags = in.get();
     skip(2);
+    for (int i = 0; i < palette.length; i++) {
+      palette[i] = (byte) (i / 3); // A file without a palette is gray.
+    }
     readPalette(canvasFlags);
     for (int block = in.get(); block != FRAME; block = in.get()) {
-      if (block != EXTENSION) {
+      if (block == TRAILER) {
         throw new ImageException("a damaged GIF: it has no image");
       }
-      readExtension();
+      if (block == EXTENSION) {
+        readExtension();
+      }
     }
     frame = new Rectangle(in.getChar(), in.getChar(), in.getChar(), in.getChar());
     int frameFlags = in.get();
-    if (((canvasFlags | frameFlags) & HAS_PALETTE) == 0) {
-      throw new ImageException("a GIF without a palette: send it as PNG");
-    }
     readPalette(frameFlags);
     passes = (frameFlags & INTERLACED) == 0 ? SINGLE_PASS : INTERLACED_PASSES;
     width = Math.max(width, frame.x + frame.width);
     height = Math.max(height, frame.y + frame.height);
     EncodedImage.requireSize(frame.width, frame.height, 1);
     EncodedImage.requireSize(width, height, 1);
-    image = new EncodedImage(file, EncodedImage.Coding.GIF, width, height, 1, Orientation.UPRIGHT);
+    image =
+        new EncodedImage(
+            file, EncodedImage.Coding.GIF, width, height, 1, Colours.PLAIN, Orientation.UPRIGHT);
   }
 
   private void readPalette(int flags) {

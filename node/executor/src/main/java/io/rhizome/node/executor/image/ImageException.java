@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.image;
 
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Detail;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,15 @@ public final class ImageException extends Exception {
 
   /** Creates the error for a file that is no image of any known format. */
   static ImageException noImage() {
-    return new ImageException(Detail.NO_IMAGE, "neither PNG nor JPEG nor WebP", null);
+    return new ImageException(
+        Detail.NO_IMAGE, "neither PNG nor JPEG nor WebP, GIF, BMP or TIFF", null);
+  }
+
+  /**
+   * Reports a failure of the node, such as a lack of memory, that keeps an image from being read.
+   */
+  public static ImageException of(InferenceException failure) {
+    return new ImageException(failure.detail(), String.valueOf(failure.getMessage()), failure);
   }
 
   public Detail detail() {

@@ -27,8 +27,7 @@ public final class ImageTraits {
     traits.put("width", (double) size.width());
     traits.put("height", (double) size.height());
     int step = image.stepWithin(DECODED_BYTES);
-    if (image.workingBytes(step) <= MAX_WORKING_BYTES
-        && (!image.isWebp() || WebpPixels.isSmall(image))) {
+    if (image.workingBytes(step) <= MAX_WORKING_BYTES && !WebpPixels.needsFfmpeg(image)) {
       addPixels(RasterPixels.decode(image.withoutOrientation(), step, true), traits);
     }
     return traits;

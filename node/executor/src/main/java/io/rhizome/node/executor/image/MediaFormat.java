@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.image;
 
+import io.rhizome.node.executor.Ffmpeg;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -18,6 +19,8 @@ public enum MediaFormat {
   BMP("BMP", Kind.IMAGE, 0, "BM"),
   TIFF("TIFF", Kind.IMAGE, 0, "II*\0"),
   TIFF_BIG_ENDIAN("TIFF", Kind.IMAGE, 0, "MM\0*"),
+  BIG_TIFF("TIFF", Kind.IMAGE, 0, "II+\0"),
+  BIG_TIFF_BIG_ENDIAN("TIFF", Kind.IMAGE, 0, "MM\0+"),
   ICO("ICO", Kind.OTHER_IMAGE, 0, "\0\0\1\0"),
   WEBP("WebP", Kind.IMAGE, 8, "WEBP"),
   AVIF("AVIF", Kind.OTHER_IMAGE, 4, "ftypavi"),

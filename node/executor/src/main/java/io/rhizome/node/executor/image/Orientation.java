@@ -3,7 +3,9 @@ package io.rhizome.node.executor.image;
 
 import java.awt.Rectangle;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * An EXIF orientation: the rotation or flip that makes the stored image upright.
@@ -12,33 +14,6 @@ import java.nio.ByteOrder;
  */
 record Orientation(int value) {
   static final Orientation UPRIGHT = new Orientation(1);
-
-  private static final int TAG = 0x0112;
-  private static final int TYPE_SHORT = 3;
-  private static final int HEADER_BYTES = 8;
-  private static final int ENTRY_BYTES = 12;
-
-  /** Reads the tag from EXIF data in TIFF format. Returns upright if it is absent or damaged. */
-  static Orientation ofExif(ByteBuffer exif) {
-    ByteBuffer tiff = exif.slice();
-    if (tiff.remaining() < HEADER_BYTES) {
-      return UPRIGHT;
-    }
-    tiff.order(tiff.get(0) == 'I' ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN);
-    long directory = Integer.toUnsignedLong(tiff.getInt(4));
-    if (directory > tiff.limit() - Short.BYTES) {
-      return UPRIGHT;
-    }
-    int entries = Short.toUnsignedInt(tiff.getShort((int) directory));
-    int at = (int) directory + Short.BYTES;
-    for (int i = 0; i < entries && at <= tiff.limit() - ENTRY_BYTES; i++, at += ENTRY_BYTES) {
-      if (Short.toUnsignedInt(tiff.getShort(at)) == TAG && tiff.getShort(at + 2) == TYPE_SHORT) {
-        int value = tiff.getShort(at + 8);
-        return value >= 1 && value <= 8 ? new Orientation(value) : UPRIGHT;
-      }
-    }
-    return UPRIGHT;
-  }
 
   /** True if the saved rows are columns of the upright image. */
   boolean swapsSides() {
@@ -61,5 +36,57 @@ record Orientation(int value) {
     return swapsSides()
         ? new Rectangle(first, 0, count, upright.width())
         : new Rectangle(0, first, upright.width(), count);
+  }
+
+  /**
+   * Collects the metadata of one file that can state its orientation. As in Pillow, the first EXIF
+   * block decides. XMP counts only if that has no orientation.
+   */
+  static final class Tags {
+    static final byte[] EXIF = {'E', 'x', 'i', 'f', 0, 0};
+
+    /** The most metadata of one kind that is read, as in Pillow. */
+    static final int MAX_BYTES = 1 << 20;
+
+    private static final Pattern XMP_TAG = Pattern.compile("tiff:Orientation(?:=\"|>)([0-9])");
+    private static final int TAG = 0x0112;
+    private static final int ABSENT = -1;
+
+    private boolean hasExif;
+    private int ofExif = ABSENT;
+    private int ofXmp = ABSENT;
+
+    /** Reads EXIF data in TIFF format, with or without its heading. Ignores damaged data. */
+    Tags addExif(ByteBuffer exif) {
+      if (hasExif) {
+        return this;
+      }
+      hasExif = true;
+      ByteBuffer tiff = exif.slice();
+      while (EncodedImage.startsWith(tiff, EXIF)) {
+        tiff = tiff.position(EXIF.length).slice();
+      }
+      try {
+        for (TiffDirectory.Entry entry : new TiffDirectory(tiff).entries()) {
+          if (entry.tag() == TAG && entry.isInteger() && entry.count() > 0) {
+            ofExif = entry.values(1)[0];
+          }
+        }
+      } catch (IndexOutOfBoundsException damaged) {
+        // The pixels are readable without the metadata.
+      }
+      return this;
+    }
+
+    void addXmp(ByteBuffer xmp) {
+      ByteBuffer start = xmp.slice(xmp.position(), Math.min(xmp.remaining(), MAX_BYTES));
+      Matcher tag = XMP_TAG.matcher(StandardCharsets.ISO_8859_1.decode(start));
+      ofXmp = tag.find() ? Integer.parseInt(tag.group(1)) : ABSENT;
+    }
+
+    Orientation orientation() {
+      int value = ofExif == ABSENT ? ofXmp : ofExif;
+      return value >= 1 && value <= 8 ? new Orientation(value) : Orientation.UPRIGHT;
+    }
   }
 }

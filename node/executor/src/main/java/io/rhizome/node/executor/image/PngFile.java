@@ -3,12 +3,15 @@ package io.rhizome.node.executor.image;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.zip.CRC32;
+import java.util.zip.DataFormatException;
+import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-use parser of PNG chunks (ISO/IEC 15948, section 5). Validates all chunks and keeps the
- * critical ones, which for an animated PNG form the default image.
+ * A single-use parser of PNG chunks (ISO/IEC 15948, section 5). Keeps those with the pixels, which
+ * for an animated PNG form the default image. Like Pillow, it checks only the chunks before them.
  */
 final class PngFile {
   private static final byte[] SIGNATURE = {(byte) 0x89, 'P', 'N', 'G', '\r', '\n', 0x1a, '\n'};
@@ -16,7 +19,20 @@ final class PngFile {
   /** Length and type before a chunk's data, and the checksum after it. */
   private static final int CHUNK_OVERHEAD = 12;
 
+  private static final byte[] END = {
+    0, 0, 0, 0, 'I', 'E', 'N', 'D', (byte) 0xae, 'B', '`', (byte) 0x82
+  };
+
+  /** The keywords of the texts that can state an orientation. ImageMagick writes EXIF in hex. */
+  private static final String XMP = "XML:com.adobe.xmp";
+
+  private static final String HEX_EXIF = "Raw profile type exif";
+
+  /** Bounds the time for expanding those texts. A file has one of each. */
+  private static final int MAX_TEXTS = 4;
+
   private static final int IHDR_BYTES = 13;
+  private static final int MAX_KEYWORD_BYTES = 79;
   private static final int TYPE_BYTES = 4;
   private static final int GRAY = 0;
   private static final int RGB = 2;
@@ -27,7 +43,8 @@ final class PngFile {
   private final ByteBuffer file;
   private final ByteBuffer in;
   private final @Nullable ByteBuffer stripped;
-  private Orientation orientation = Orientation.UPRIGHT;
+  private final Orientation.Tags tags = new Orientation.Tags();
+  private int textsLeft = MAX_TEXTS;
 
   /**
    * Wraps a file with a PNG signature.
@@ -48,7 +65,7 @@ final class PngFile {
     if (stripped != null) {
       stripped.put(SIGNATURE);
     }
-    ByteBuffer first = next();
+    ByteBuffer first = checked(next());
     if (!type(first).equals("IHDR") || first.limit() != CHUNK_OVERHEAD + IHDR_BYTES) {
       throw new ImageException("a PNG whose first chunk is not IHDR");
     }
@@ -62,7 +79,9 @@ final class PngFile {
     EncodedImage.requireSize(
         Integer.toUnsignedLong(width), Integer.toUnsignedLong(height), pixelBytes);
     keepData(colour == PALETTE);
-    return new EncodedImage(file, EncodedImage.Coding.PNG, width, height, pixelBytes, orientation);
+    Colours colours = colour == GRAY && depth > Byte.SIZE ? Colours.DEEP_GRAY : Colours.PLAIN;
+    return new EncodedImage(
+        file, EncodedImage.Coding.PNG, width, height, pixelBytes, colours, tags.orientation());
   }
 
   private void keep(ByteBuffer chunk) {
@@ -96,35 +115,94 @@ final class PngFile {
   private void keepData(boolean needsPalette) throws ImageException {
     boolean palette = false;
     boolean data = false;
-    while (true) {
+    // A file that ends within its pixels fails in the decoder.
+    while (!data || in.remaining() >= CHUNK_OVERHEAD) {
       ByteBuffer chunk = next();
       String type = type(chunk);
       if (type.equals("IEND")) {
-        keep(chunk);
         break;
       }
-      if (type.equals("eXIf")) {
-        int length = chunk.limit() - CHUNK_OVERHEAD;
-        orientation = Orientation.ofExif(chunk.slice(2 * TYPE_BYTES, length));
+      data |= type.equals("IDAT");
+      ByteBuffer content =
+          (data ? chunk : checked(chunk)).slice(2 * TYPE_BYTES, chunk.limit() - CHUNK_OVERHEAD);
+      switch (type) {
+        case "IDAT" -> keep(chunk);
+        case "PLTE" -> {
+          // In a true-colour image, the palette is only a display hint.
+          if (needsPalette && !palette && !data) {
+            keep(chunk);
+            palette = true;
+          }
+        }
+        case "eXIf" -> tags.addExif(content);
+        case "tEXt", "zTXt", "iTXt" -> readText(type, content);
+        default -> {}
       }
-      boolean isPalette = type.equals("PLTE");
-      boolean isData = type.equals("IDAT");
-      if (!isPalette && !isData && Character.isUpperCase(type.charAt(0))) {
-        throw new ImageException("a damaged PNG: its chunk " + type + " is unknown here");
-      }
-      // In a true-colour image, the palette is only a display hint.
-      if (isData || (isPalette && needsPalette)) {
-        keep(chunk);
-      }
-      palette |= isPalette;
-      data |= isData;
     }
+    keep(ByteBuffer.wrap(END));
     if (!data || (needsPalette && !palette)) {
       throw new ImageException("a damaged PNG: it has no " + (data ? "palette" : "image data"));
     }
   }
 
-  /** Reads the next chunk and verifies its checksum. */
+  private void readText(String type, ByteBuffer content) {
+    String keyword = field(content);
+    if (keyword.equals("exif") && type.equals("tEXt")) {
+      tags.addExif(content);
+    }
+    if (!(keyword.equals(XMP) || keyword.equals(HEX_EXIF)) || textsLeft-- <= 0) {
+      return;
+    }
+    try {
+      ByteBuffer text = text(type, content);
+      if (keyword.equals(XMP)) {
+        tags.addXmp(text);
+      } else {
+        // Three lines of heading precede the digits.
+        String digits = StandardCharsets.ISO_8859_1.decode(text).toString().split("\n", 4)[3];
+        tags.addExif(ByteBuffer.wrap(HexFormat.of().parseHex(digits.replaceAll("\\s", ""))));
+      }
+    } catch (DataFormatException | RuntimeException damaged) {
+      // The pixels are readable without the metadata.
+    }
+  }
+
+  /** Returns the start of the text that follows a keyword. */
+  private static ByteBuffer text(String type, ByteBuffer content) throws DataFormatException {
+    boolean compressed = !type.equals("tEXt") && (content.get() != 0 || type.equals("zTXt"));
+    if (type.equals("iTXt")) {
+      // The method of compression, the language and the translated keyword come first.
+      content.get();
+      field(content);
+      field(content);
+    }
+    if (!compressed) {
+      return content.limit(Math.min(content.limit(), Orientation.Tags.MAX_BYTES));
+    }
+    ByteBuffer text = ByteBuffer.allocate(Orientation.Tags.MAX_BYTES);
+    Inflater inflater = new Inflater();
+    try {
+      inflater.setInput(content);
+      inflater.inflate(text);
+      return text.flip();
+    } finally {
+      inflater.end();
+    }
+  }
+
+  /** Reads a keyword or a language, and the zero that ends it. */
+  private static String field(ByteBuffer content) {
+    StringBuilder field = new StringBuilder();
+    while (content.hasRemaining() && field.length() <= MAX_KEYWORD_BYTES) {
+      char letter = (char) content.get();
+      if (letter == 0) {
+        break;
+      }
+      field.append(letter);
+    }
+    return field.toString();
+  }
+
   private ByteBuffer next() throws ImageException {
     int length = in.remaining() < CHUNK_OVERHEAD ? -1 : in.getInt(in.position());
     if (length < 0 || length > in.remaining() - CHUNK_OVERHEAD) {
@@ -132,22 +210,21 @@ final class PngFile {
     }
     ByteBuffer chunk = in.slice(in.position(), CHUNK_OVERHEAD + length);
     in.position(in.position() + chunk.limit());
+    return chunk;
+  }
+
+  private static ByteBuffer checked(ByteBuffer chunk) throws ImageException {
     CRC32 crc = new CRC32();
-    crc.update(chunk.slice(Integer.BYTES, TYPE_BYTES + length));
+    crc.update(chunk.slice(Integer.BYTES, chunk.limit() - 2 * Integer.BYTES));
     if (chunk.getInt(chunk.limit() - Integer.BYTES) != (int) crc.getValue()) {
-      throw new ImageException("a damaged PNG: wrong checksum of its chunk " + type(chunk));
+      throw new ImageException("a damaged PNG: a chunk has a wrong checksum");
     }
     return chunk;
   }
 
-  private static String type(ByteBuffer chunk) throws ImageException {
+  private static String type(ByteBuffer chunk) {
     byte[] type = new byte[TYPE_BYTES];
     chunk.get(Integer.BYTES, type);
-    for (byte letter : type) {
-      if ((letter < 'A' || letter > 'Z') && (letter < 'a' || letter > 'z')) {
-        throw new ImageException("a damaged PNG: a chunk's type is not four letters");
-      }
-    }
     return new String(type, StandardCharsets.US_ASCII);
   }
 }

@@ -22,8 +22,8 @@ import javax.imageio.ImageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The upright pixels of a decoded file. Gamma and colour profiles are ignored, alpha is dropped,
- * and 16-bit samples are truncated to 8. Not thread-safe.
+ * The upright pixels of a decoded file. Gamma and colour profiles are ignored, and alpha is
+ * dropped. Not thread-safe.
  */
 final class RasterPixels implements Pixels {
   private static final String HEADLESS = "java.awt.headless";
@@ -38,7 +38,7 @@ final class RasterPixels implements Pixels {
   // Samples are read from the raster: BufferedImage.getRGB would convert gray by its gamma.
   private final Raster raster;
   private final int @Nullable [] palette;
-  private final @Nullable CmykColours inks;
+  private final Colours colours;
   private final Orientation orientation;
   private final boolean rgb;
   private final int shift;
@@ -53,10 +53,10 @@ final class RasterPixels implements Pixels {
     }
   }
 
-  private RasterPixels(EncodedImage image, Decoded decoded, boolean rgb) throws ImageException {
+  private RasterPixels(EncodedImage image, Decoded decoded, boolean rgb) {
     this.raster = decoded.raster();
-    this.palette = decoded.palette() == null ? null : colours(decoded.palette());
-    this.inks = image.isCmyk() ? CmykColours.of(image) : null;
+    this.palette = decoded.palette() == null ? null : entries(decoded.palette());
+    this.colours = image.colours();
     this.orientation = image.orientation();
     this.rgb = rgb;
     this.shift = raster.getDataBuffer().getDataType() == DataBuffer.TYPE_USHORT ? Byte.SIZE : 0;
@@ -87,10 +87,14 @@ final class RasterPixels implements Pixels {
         decoded = new Decoded(WebpPixels.decode(image, region, step), null);
       } else if (image.coding() == EncodedImage.Coding.BMP) {
         decoded = new Decoded(new BmpFile(image.file()).decode(region, step), null);
+      } else if (image.coding() == EncodedImage.Coding.TIFF) {
+        decoded = new TiffFile(image.file()).decode(region, step);
       } else if (image.coding() == EncodedImage.Coding.GIF) {
         decoded = new GifFile(image.file()).decode(region, step);
       } else if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
         decoded = new Decoded(ProgressiveJpeg.decode(image), null);
+      } else if (image.colours() == Colours.HALF_HEIGHT_YCBCR) {
+        decoded = new Decoded(HalfHeightChroma.decode(image, region, step), null);
       } else {
         decoded = read(image, region, step, () -> {});
       }
@@ -136,7 +140,7 @@ final class RasterPixels implements Pixels {
   static Decoded read(EncodedImage image, Rectangle region, int step, Runnable beforeRead)
       throws IOException, ImageException {
     WritableRaster destination = null;
-    if (image.isJpeg() && !image.isCmyk()) {
+    if (image.isJpeg() && !image.staysCoded()) {
       int width = EncodedImage.reduce(region.width, step);
       int height = EncodedImage.reduce(region.height, step);
       destination =
@@ -152,32 +156,26 @@ final class RasterPixels implements Pixels {
       Runnable beforeRead,
       @Nullable WritableRaster destination)
       throws IOException, ImageException {
-    Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
-    if (!readers.hasNext()) {
-      throw new IOException("this Java runtime has no reader for it (module java.desktop)");
-    }
-    ImageReader reader = readers.next();
-    Warning warning = new Warning();
+    ImageReader reader = reader(image);
+    boolean[] warned = {false};
     try (var in = new BufferImageInputStream(image.stripped(), beforeRead)) {
-      reader.addIIOReadWarningListener((source, text) -> warning.text = text);
+      reader.addIIOReadWarningListener((source, text) -> warned[0] = true);
       reader.setInput(in, true, true);
       ImageReadParam sampling = reader.getDefaultReadParam();
       sampling.setSourceSubsampling(step, step, 0, 0);
       sampling.setSourceRegion(region.equals(image.bounds()) ? null : region);
       sampling.setDestination(destination == null ? null : asImage(destination));
-      // Java 17 has no colour model for CMYK, so those samples are read as they are coded.
+      // Java 17 has no colour model for CMYK.
       Decoded decoded =
-          image.isCmyk()
+          image.staysCoded()
               ? new Decoded(reader.readRaster(0, sampling), null)
               : Decoded.of(reader.read(0, sampling));
-      if (warning.text != null) {
-        // After a warning such as a premature end, the reader invents the missing pixels.
-        throw new IOException(warning.text);
+      if (warned[0] && image.isJpeg()) {
+        // The decoder reports only its first warning: of spare bytes, or of pixels that it invents.
+        JpegScans.check(image);
       }
-      int type = decoded.raster().getDataBuffer().getDataType();
       if (decoded.raster().getWidth() != EncodedImage.reduce(region.width, step)
-          || decoded.raster().getHeight() != EncodedImage.reduce(region.height, step)
-          || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
+          || decoded.raster().getHeight() != EncodedImage.reduce(region.height, step)) {
         throw new ImageException("a %s that does not match its header".formatted(image.format()));
       }
       return decoded;
@@ -186,11 +184,19 @@ final class RasterPixels implements Pixels {
     }
   }
 
-  private static final class Warning {
-    private @Nullable String text;
+  /** Returns a reader that is written in Java, or is part of it. */
+  private static ImageReader reader(EncodedImage image) throws IOException {
+    Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
+    while (readers.hasNext()) {
+      ImageReader reader = readers.next();
+      if (!WebpPixels.isNative(reader)) {
+        return reader;
+      }
+    }
+    throw new IOException("this Java runtime has no reader for it (module java.desktop)");
   }
 
-  private static int[] colours(IndexColorModel model) {
+  private static int[] entries(IndexColorModel model) {
     int[] colours = new int[1 << Byte.SIZE];
     model.getRGBs(colours);
     return colours;
@@ -216,7 +222,7 @@ final class RasterPixels implements Pixels {
     int bands = raster.getNumBands();
     Rectangle line = orientation.savedRows(y, 1, new ImageSize(height(), width()));
     if (rgb
-        && inks == null
+        && colours == Colours.PLAIN
         && bands >= 3
         && raster.getSampleModel() instanceof ComponentSampleModel layout
         && raster.getDataBuffer() instanceof DataBufferByte bytes) {
@@ -225,9 +231,7 @@ final class RasterPixels implements Pixels {
     }
     int[] row = raster.getPixels(line.x, line.y, line.width, line.height, samples);
     samples = row;
-    if (inks != null) {
-      inks.convert(row);
-    }
+    colours.convert(row, bands, shift);
     int width = width();
     boolean backwards = orientation.reversesColumns();
     for (int x = 0; x < width; x++) {
@@ -237,10 +241,9 @@ final class RasterPixels implements Pixels {
         int colour = palette[first];
         put(into, x, colour >> 16 & 0xff, colour >> 8 & 0xff, colour & 0xff);
       } else if (bands < 3) {
-        int gray = first >> shift;
-        put(into, x, gray, gray, gray);
+        put(into, x, first, first, first);
       } else {
-        put(into, x, first >> shift, row[at + 1] >> shift, row[at + 2] >> shift);
+        put(into, x, first, row[at + 1], row[at + 2]);
       }
     }
   }

@@ -15,7 +15,7 @@ public final class StreamedJpeg {
 
   /** Returns whether the decoder gives each row once, in gray or RGB. That of most cameras does. */
   public static boolean supports(EncodedImage image) {
-    return image.coding() == EncodedImage.Coding.JPEG && !image.isCmyk();
+    return image.coding() == EncodedImage.Coding.JPEG && !image.staysCoded();
   }
 
   /** Returns the heap that {@link #resize} takes, with the stripped copy of the file. */

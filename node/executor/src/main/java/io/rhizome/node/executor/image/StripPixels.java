@@ -43,10 +43,12 @@ public final class StripPixels implements Pixels {
 
   /**
    * Returns the factor by which each side shrinks, which depends on the file alone. The decoders of
-   * progressive JPEG and WebP hold all pixels outside the heap, so strips would not bound them.
+   * progressive JPEG and lossless WebP hold all pixels outside the heap, so strips would not bound
+   * them.
    */
   private static int step(EncodedImage image) {
-    return image.isWebp() || image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG
+    return image.coding() == EncodedImage.Coding.LOSSLESS_WEBP
+            || image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG
         ? image.stepWithin(EncodedImage.MAX_WHOLE_BYTES)
         : 1;
   }
@@ -55,7 +57,8 @@ public final class StripPixels implements Pixels {
     int height = ImageSize.of(image).height();
     if (image.decodedBytes() <= stripBytes
         || step(image) > 1
-        || (image.isWebp() && WebpPixels.isSmall(image))) {
+        || (image.coding() == EncodedImage.Coding.LOSSLESS_WEBP
+            && !WebpPixels.needsFfmpeg(image))) {
       return height;
     }
     int fewest = EncodedImage.reduce(height, MAX_STRIPS) + 1;

@@ -17,7 +17,9 @@ final class WebpFile {
   private static final int FRAME_HEADER_BYTES = 16;
   private static final int SIDE_BITS = 14;
   private static final int SIDE_MASK = (1 << SIDE_BITS) - 1;
-  private static final byte[] EXIF = {'E', 'x', 'i', 'f', 0, 0};
+
+  /** The position of the canvas's sides, in the data of the chunk VP8X. */
+  private static final int CANVAS_AT = 4;
 
   private WebpFile() {}
 
@@ -34,7 +36,8 @@ final class WebpFile {
     ByteBuffer in = file.slice().order(ByteOrder.LITTLE_ENDIAN);
     long end = Math.min(in.limit(), CHUNK_HEADER_BYTES + Integer.toUnsignedLong(in.getInt(4)));
     ByteBuffer pixels = null;
-    Orientation orientation = Orientation.UPRIGHT;
+    Orientation.Tags tags = new Orientation.Tags();
+    ImageSize canvas = null;
     int at = FILE_HEADER_BYTES;
     while (at + CHUNK_HEADER_BYTES <= end) {
       int length = in.getInt(at + 4);
@@ -46,10 +49,12 @@ final class WebpFile {
       if (pixels == null && (type.equals("VP8 ") || type.equals("VP8L"))) {
         pixels = chunk.order(ByteOrder.LITTLE_ENDIAN);
       } else if (type.equals("EXIF")) {
-        ByteBuffer exif = in.slice(at + CHUNK_HEADER_BYTES, length);
-        orientation =
-            Orientation.ofExif(
-                exif.position(EncodedImage.startsWith(exif, EXIF) ? EXIF.length : 0));
+        tags.addExif(chunk.position(CHUNK_HEADER_BYTES));
+      } else if (type.equals("XMP ")) {
+        tags.addXmp(chunk.position(CHUNK_HEADER_BYTES));
+      } else if (type.equals("VP8X") && length >= CANVAS_AT + 6) {
+        int sidesAt = at + CHUNK_HEADER_BYTES + CANVAS_AT;
+        canvas = new ImageSize(side(in, sidesAt + 3), side(in, sidesAt));
       }
       // The chunks of an animation's frame follow its header.
       at += CHUNK_HEADER_BYTES + (type.equals("ANMF") ? FRAME_HEADER_BYTES : length + length % 2);
@@ -61,7 +66,16 @@ final class WebpFile {
       stripped.put(ascii("RIFF")).putInt(Integer.reverseBytes(4 + pixels.limit()));
       stripped.put(ascii("WEBP")).put(pixels.duplicate());
     }
-    return describe(file, pixels, orientation);
+    EncodedImage image = describe(file, pixels, tags.orientation());
+    if (canvas != null && !canvas.equals(new ImageSize(image.height(), image.width()))) {
+      throw new ImageException("a WebP whose first frame does not fill it: send it as PNG");
+    }
+    return image;
+  }
+
+  /** Reads a side of the canvas, which is stored as one less, in three bytes. */
+  private static int side(ByteBuffer in, int at) {
+    return (in.getInt(at - 1) >>> Byte.SIZE) + 1;
   }
 
   private static EncodedImage describe(ByteBuffer file, ByteBuffer chunk, Orientation orientation)
@@ -75,10 +89,9 @@ final class WebpFile {
     int sides = chunk.getInt(at);
     int width = (sides & SIDE_MASK) + (lossless ? 1 : 0);
     int height = lossless ? (sides >> SIDE_BITS & SIDE_MASK) + 1 : sides >> Short.SIZE & SIDE_MASK;
-    int pixelBytes = lossless ? 4 : 3;
-    EncodedImage.requireSize(width, height, pixelBytes);
+    EncodedImage.requireSize(width, height, lossless ? 4 : 3);
     Coding coding = lossless ? Coding.LOSSLESS_WEBP : Coding.LOSSY_WEBP;
-    return new EncodedImage(file, coding, width, height, pixelBytes, orientation);
+    return new EncodedImage(file, coding, width, height, Integer.BYTES, Colours.PLAIN, orientation);
   }
 
   private static String type(ByteBuffer chunk) {

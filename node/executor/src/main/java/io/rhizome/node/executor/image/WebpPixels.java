@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.image;
 
+import com.luciad.imageio.webp.WebPImageReaderSpi;
+import com.luciad.imageio.webp.WebPReadParam;
 import com.sun.management.ThreadMXBean;
+import io.rhizome.node.executor.Ffmpeg;
+import io.rhizome.node.executor.image.EncodedImage.Coding;
 import java.awt.Rectangle;
 import java.awt.image.DataBuffer;
 import java.awt.image.DataBufferByte;
@@ -9,10 +13,12 @@ import java.awt.image.Raster;
 import java.awt.image.WritableRaster;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import javax.imageio.ImageReader;
 
 /**
- * Decodes WebP. The reader of TwelveMonkeys takes about 40 bytes of heap for each pixel, with or
- * without subsampling. Images above a million pixels therefore go to {@link Ffmpeg}.
+ * Decodes WebP. Only libwebp gives Pillow's pixels for a lossy image. Its memory for a lossless one
+ * has no bound, so that goes to the reader of TwelveMonkeys. That takes about 40 bytes of heap for
+ * each pixel, so lossless images above a million pixels go to {@link Ffmpeg}.
  */
 final class WebpPixels {
   private static final int MAX_SMALL_PIXELS = 1 << 20;
@@ -21,15 +27,26 @@ final class WebpPixels {
   /** The memory for the code tables of a lossless image. */
   private static final int TABLE_BYTES = 4 << 20;
 
+  /** The pixels around a region of a lossy image from which its colours are interpolated. */
+  private static final int MARGIN = 2;
+
   private WebpPixels() {}
 
-  static boolean isSmall(EncodedImage image) {
-    return codedPixels(image) <= MAX_SMALL_PIXELS;
+  static boolean needsFfmpeg(EncodedImage image) {
+    return image.coding() == Coding.LOSSLESS_WEBP && codedPixels(image) > MAX_SMALL_PIXELS;
   }
 
-  /** Returns the heap that the reader takes for a small image. */
+  static boolean isNative(ImageReader reader) {
+    return reader.getOriginatingProvider() instanceof WebPImageReaderSpi;
+  }
+
+  /** Returns the heap that the reader takes besides the pixels. */
   static long workingBytes(EncodedImage image) {
-    return READER_BYTES_PER_PIXEL * codedPixels(image) + TABLE_BYTES;
+    if (image.coding() == Coding.LOSSY_WEBP) {
+      long longer = Math.max(image.width(), image.height());
+      return image.file().remaining() + 3 * MARGIN * longer * image.pixelBytes();
+    }
+    return needsFfmpeg(image) ? 0 : READER_BYTES_PER_PIXEL * codedPixels(image) + TABLE_BYTES;
   }
 
   /** Counts whole blocks of 16 by 16 pixels. */
@@ -37,15 +54,51 @@ final class WebpPixels {
     return 256L * EncodedImage.reduce(image.width(), 16) * EncodedImage.reduce(image.height(), 16);
   }
 
-  /** Decodes all of a small image, or a region of a large one, which shrinks by {@code step}. */
+  /** Decodes a region, which shrinks by {@code step}. A small lossless image is decoded whole. */
   static Raster decode(EncodedImage image, Rectangle region, int step)
       throws IOException, ImageException {
-    if (!isSmall(image)) {
+    if (image.coding() == Coding.LOSSY_WEBP) {
+      return decodeLossy(image, region, step);
+    }
+    if (needsFfmpeg(image)) {
       return decodeLarge(image, region, step);
     }
-    boolean lossless = image.coding() == EncodedImage.Coding.LOSSLESS_WEBP;
-    Runnable check = lossless ? allocationLimit(workingBytes(image)) : () -> {};
-    return RasterPixels.read(image, image.bounds(), 1, check).raster();
+    return RasterPixels.read(image, image.bounds(), 1, allocationLimit(workingBytes(image)))
+        .raster();
+  }
+
+  private static Raster decodeLossy(EncodedImage image, Rectangle region, int step)
+      throws IOException, ImageException {
+    // Colours have half the resolution, so a crop begins at an even pixel.
+    Rectangle crop =
+        new Rectangle(region.x & ~1, region.y & ~1, region.width + 1, region.height + 1);
+    crop.grow(MARGIN, MARGIN);
+    crop = crop.intersection(image.bounds());
+    int width = EncodedImage.reduce(region.width, step);
+    int height = EncodedImage.reduce(region.height, step);
+    try (var in = new BufferImageInputStream(image.stripped(), () -> {})) {
+      WebPReadParam options = new WebPReadParam();
+      options.setUseCropping(true);
+      options.setCropLeft(crop.x);
+      options.setCropTop(crop.y);
+      options.setCropWidth(crop.width);
+      options.setCropHeight(crop.height);
+      options.setUseScaling(step > 1);
+      options.setScaledWidth(EncodedImage.reduce(crop.width, step));
+      options.setScaledHeight(EncodedImage.reduce(crop.height, step));
+      ImageReader reader = new WebPImageReaderSpi().createReaderInstance();
+      reader.setInput(in);
+      return reader
+          .read(0, options)
+          .getRaster()
+          .createChild(
+              (region.x - crop.x) / step, (region.y - crop.y) / step, width, height, 0, 0, null);
+    } catch (LinkageError e) {
+      throw new ImageException(
+          "a WebP, whose decoder this node cannot load: let it write and run files in its temporary"
+              + " directory, and restart it",
+          new Ffmpeg.UnavailableException("libwebp is not loaded", e));
+    }
   }
 
   /**
@@ -88,7 +141,8 @@ final class WebpPixels {
       }
       return raster;
     } catch (IOException e) {
-      throw new ImageException("a WebP of more than a million pixels: " + e.getMessage(), e);
+      throw new ImageException(
+          "a lossless WebP of more than a million pixels: " + e.getMessage(), e);
     }
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.sound;
 
-import io.rhizome.node.executor.image.Ffmpeg;
+import io.rhizome.node.executor.Ffmpeg;
 import io.rhizome.node.executor.image.MediaFormat;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

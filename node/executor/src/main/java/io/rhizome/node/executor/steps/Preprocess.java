@@ -5,7 +5,6 @@ import io.rhizome.node.executor.image.EncodedImage;
 import io.rhizome.node.executor.image.ImageException;
 import io.rhizome.node.executor.image.ImageSize;
 import io.rhizome.node.executor.image.NeighbourResampling;
-import io.rhizome.node.executor.image.Pixels;
 import io.rhizome.node.executor.image.Resampling;
 import io.rhizome.node.executor.image.StreamedJpeg;
 import io.rhizome.node.executor.image.StripPixels;
@@ -41,21 +40,16 @@ import org.jspecify.annotations.Nullable;
  * <p>One resize or fit is needed. It is antialiased if the image shrinks, and bilinear, or bicubic
  * if that is its last argument. After fit, images of one request must have equal sizes.
  *
- * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray, colour or CMYK, baseline or
- * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
- * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
- * blended, and of 16 bits the upper 8 count. Most JPEGs are resized while they are decoded; see
- * {@link StreamedJpeg}. Another image that is too large for the memory is decoded in strips; see
- * {@link StripPixels}.
+ * <p>A photograph is turned upright by its EXIF or XMP orientation. Samples are the file's own, as
+ * training pipelines see them: gamma and colour profiles are not applied, and alpha is dropped, not
+ * blended. Most JPEGs are resized while they are decoded; see {@link StreamedJpeg}. Another image
+ * that is too large for the memory is decoded in strips; see {@link StripPixels}.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
 
   /** The maximum size of a request's images as tensors. */
   private static final long MAX_REQUEST_BYTES = 16L << 20;
-
-  /** The maximum total size of a request's decoded images, which are decoded one at a time. */
-  private static final long MAX_DECODED_BYTES = EncodedImage.MAX_DECODED_BYTES;
 
   /**
    * The limits for a strip of an image. A request takes the first for which the node has memory.
@@ -234,11 +228,6 @@ public final class Preprocess {
     ImageSize first = scaling.maxSize();
     for (int i = 0; i < images.size(); i++) {
       ImageSize scaled = scaling.scaled(images.get(i), library);
-      if (scaling.letterbox() == null && elementBytes(scaled) > MAX_REQUEST_BYTES) {
-        throw new ImageException(
-                images.get(i) + ", which is too long and narrow for this model: crop it")
-            .ofImage(i);
-      }
       ImageSize seen = scaling.croppedSize(scaled);
       first = i == 0 ? seen : first;
       if (!seen.equals(first)) {
@@ -264,21 +253,13 @@ public final class Preprocess {
   /** Returns the peak memory: the tensor plus the working memory of the largest image. */
   private long peakBytes(List<EncodedImage> images, ImageSize seen, long stripBytes)
       throws ImageException {
-    long all = 0;
     long most = 0;
     for (EncodedImage image : images) {
-      all += image.decodedBytes();
-      long scaled = elementBytes(scaling.scaled(ImageSize.of(image), library));
       long working =
           isStreamed(image)
               ? StreamedJpeg.workingBytes(image)
               : StripPixels.workingBytes(image, stripBytes);
-      most = Math.max(most, working + scaled);
-    }
-    if (all > MAX_DECODED_BYTES) {
-      throw new ImageException(
-          "the images take %d bytes decoded, at most %d per request are allowed: send fewer"
-              .formatted(all, MAX_DECODED_BYTES));
+      most = Math.max(most, working + elementBytes(seen));
     }
     return images.size() * elementBytes(seen) + most;
   }
@@ -305,10 +286,12 @@ public final class Preprocess {
       if (isStreamed(image)) {
         return StreamedJpeg.resize(image, target, rgb);
       }
-      Pixels pixels = StripPixels.of(image, stripBytes, rgb);
       return scaling.letterbox() == null
-          ? Resampling.resize(pixels, target)
-          : NeighbourResampling.resize(pixels, target.scaled().height(), target.scaled().width());
+          ? Resampling.resize(StripPixels.of(image, stripBytes, rgb), target)
+          : NeighbourResampling.resize(
+              StripPixels.of(image.asInOpenCv(), stripBytes, rgb),
+              target.scaled().height(),
+              target.scaled().width());
     } catch (ImageException e) {
       throw e.ofImage(index);
     }

@@ -2,10 +2,10 @@
 package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.ByteStrings;
+import io.rhizome.node.executor.Ffmpeg;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.image.Ffmpeg;
 import io.rhizome.node.executor.image.ImageException;
 import io.rhizome.node.executor.image.ImageSize;
 import io.rhizome.node.executor.steps.DecodedImages;

@@ -3,9 +3,9 @@ package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.ByteStrings;
+import io.rhizome.node.executor.Ffmpeg;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.image.Ffmpeg;
 import io.rhizome.node.executor.sound.Recording;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;

@@ -69,6 +69,7 @@ class GoldenImagesTest {
               stored.width(),
               stored.height(),
               stored.pixelBytes(),
+              stored.colours(),
               new Orientation(value)),
           stored.decodedBytes() / 3);
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Compares BMP, GIF and TIFF with Pillow; see {@code make_formats.py}. */
+/** Compares each kind of file with Pillow; see {@code make_formats.py}. */
 class ImageFormatsTest {
   static Stream<Arguments> files() throws IOException {
     return Files.readAllLines(Images.RESOURCES.resolve("../formats/checksums.txt")).stream()
@@ -44,6 +44,11 @@ class ImageFormatsTest {
   @MethodSource("files")
   void aReducedImageHasEveryThirdPixel(String name) throws Exception {
     EncodedImage image = EncodedImage.parse(ByteBuffer.wrap(file(name))).withoutOrientation();
+    if (image.isWebp()) {
+      // Its decoder averages the pixels.
+      assertThat(RasterPixels.decode(image, 3, false).width()).isEqualTo(7);
+      return;
+    }
     float[][] whole = new float[1][image.width()];
     float[][] reduced = new float[1][EncodedImage.reduce(image.width(), 3)];
 
@@ -64,12 +69,7 @@ class ImageFormatsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "jpeg, COMPRESSION 7",
-    "float, BITS_PER_SAMPLE 32",
-    "cmyk, INTERPRETATION 5",
-    "strip, 25000000 bytes"
-  })
+  @CsvSource({"lzma, COMPRESSION 34925", "lab, INTERPRETATION 8", "strip, 25000000 bytes"})
   void namesWhatItDoesNotSupportInATiff(String name, String feature) {
     assertThatThrownBy(() -> Images.decode(file("refused-" + name + ".tif"), "rgb", 4, 4))
         .hasMessageEndingWith(feature + ": send it as PNG or JPEG");

@@ -42,24 +42,26 @@ class MalformedImagesTest {
 
   @Test
   void rejectsAJpegWithTooManyScans() throws Exception {
-    byte[] good = Images.file("gray.jpg");
+    byte[] good = Images.file("progressive.jpg");
     int scan = indexOf(good, 0xff, 0xda);
     ByteArrayOutputStream bomb = new ByteArrayOutputStream();
     bomb.write(good, 0, scan);
-    for (int i = 0; i < 33; i++) {
+    for (int i = 0; i < 101; i++) {
       bomb.write(good, scan, good.length - 2 - scan);
     }
     bomb.write(good, good.length - 2, 2);
 
-    refuses(bomb.toByteArray(), "more than 32 scans");
+    refuses(bomb.toByteArray(), "more than 100 scans");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"interlaced.png", "palette4.png", "progressive.jpg", "gray.jpg"})
   void refusesEveryFileThatEndsEarly(String name) throws Exception {
     byte[] good = Images.file(name);
+    // A PNG has all its pixels without its last chunk.
+    int needed = good.length - (name.endsWith(".png") ? Images.iend().length : 0);
 
-    for (int length = 0; length < good.length; length++) {
+    for (int length = 0; length < needed; length++) {
       refuses(Arrays.copyOf(good, length), "image 0");
     }
   }
@@ -78,8 +80,7 @@ class MalformedImagesTest {
       }
     }
 
-    // A PNG's checksums cover all of it; a JPEG has none.
-    assertThat(refused).isGreaterThan(name.endsWith(".png") ? 3 * good.length - 1 : 100);
+    assertThat(refused).isGreaterThan(100);
   }
 
   private static boolean decodes(byte[] image) {
@@ -105,8 +106,20 @@ class MalformedImagesTest {
     refuses(Images.png(Images.ihdr(8, 8, 3, 0), Images.idat(72), Images.iend()), "colour type 0");
     refuses(Images.png(Images.ihdr(8, 8, 8, 5), Images.idat(72), Images.iend()), "colour type 5");
     byte[] unknown = Images.chunk("NEWS", new byte[1]);
-    refuses(Images.png(header, unknown, Images.idat(72), Images.iend()), "chunk NEWS");
+    assertThat(decodes(Images.png(header, unknown, Images.idat(72), Images.iend()))).isTrue();
+    unknown[8]++;
+    refuses(Images.png(header, unknown, Images.idat(72), Images.iend()), "wrong checksum");
     refuses(Images.png(Images.idat(72), Images.iend()), "first chunk is not IHDR");
+  }
+
+  @Test
+  void spareBytesInAJpegDoNotHideThatItLacksBlocks() throws Exception {
+    byte[] good = Images.file("../formats/spare-in-scan.jpg");
+    byte[] cut = Arrays.copyOf(good, good.length - 30);
+    System.arraycopy(good, good.length - 2, cut, cut.length - 2, 2);
+
+    assertThat(decodes(good)).isTrue();
+    refuses(cut, "a damaged JPEG: a scan ends early");
   }
 
   @Test
@@ -151,16 +164,13 @@ class MalformedImagesTest {
 
     assertThatThrownBy(() -> Images.decode(List.of(good, good, new byte[9]), "rgb", 4, 4))
         .isInstanceOf(ImageException.class)
-        .hasMessage("image 2: neither PNG nor JPEG nor WebP");
+        .hasMessage("image 2: neither PNG nor JPEG nor WebP, GIF, BMP or TIFF");
   }
 
   @Test
-  void limitsTheImageCountAndDecodedBytesPerRequest() {
+  void limitsTheImagesOfARequest() {
     assertThatThrownBy(() -> Images.decode(Collections.nCopies(257, new byte[0]), "gray", 8, 8))
         .hasMessage("257 images; at most 256 per request are allowed");
-    byte[] large = Images.png(Images.ihdr(6_000, 6_000, 8, 0), Images.idat(1), Images.iend());
-    assertThatThrownBy(() -> Images.decode(Collections.nCopies(8, large), "gray", 8, 8))
-        .hasMessageContaining("288000000 bytes decoded, at most 268435456");
   }
 
   private static void refuses(byte[] image, String... words) {

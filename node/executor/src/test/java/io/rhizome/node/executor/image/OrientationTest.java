@@ -48,17 +48,21 @@ class OrientationTest {
     byte[] little = {'I', 'I', 42, 0, 8, 0, 0, 0, 1, 0, 0x12, 1, 3, 0, 1, 0, 0, 0, 8, 0, 0, 0};
     byte[] big = {'M', 'M', 0, 42, 0, 0, 0, 8, 0, 1, 1, 0x12, 0, 3, 0, 0, 0, 1, 0, 8, 0, 0};
     for (byte[] exif : new byte[][] {little, big}) {
-      assertThat(Orientation.ofExif(ByteBuffer.wrap(exif)).value()).isEqualTo(8);
+      assertThat(ofExif(ByteBuffer.wrap(exif)).value()).isEqualTo(8);
       byte[] png =
           Images.png(
               Images.ihdr(8, 8, 8, 0), Images.chunk("eXIf", exif), Images.idat(72), Images.iend());
       assertThat(EncodedImage.parse(ByteBuffer.wrap(png)).orientation().value()).isEqualTo(8);
       for (int length = 0; length < exif.length - 2; length++) {
         ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(exif, length));
-        assertThat(Orientation.ofExif(cut)).isEqualTo(Orientation.UPRIGHT);
+        assertThat(ofExif(cut)).isEqualTo(Orientation.UPRIGHT);
       }
     }
     big[4] = (byte) 0xff;
-    assertThat(Orientation.ofExif(ByteBuffer.wrap(big))).isEqualTo(Orientation.UPRIGHT);
+    assertThat(ofExif(ByteBuffer.wrap(big))).isEqualTo(Orientation.UPRIGHT);
+  }
+
+  private static Orientation ofExif(ByteBuffer exif) {
+    return new Orientation.Tags().addExif(exif).orientation();
   }
 }

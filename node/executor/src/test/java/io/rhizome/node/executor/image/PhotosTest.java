@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rhizome.node.executor.FfmpegTest;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Letterbox;
 import io.rhizome.node.executor.steps.Preprocess;
+import io.rhizome.store.ProcessingStep;
+import io.rhizome.store.TensorSpec;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -32,10 +36,43 @@ class PhotosTest {
   }
 
   @Test
-  void decodesALargeWebpWithFfmpeg() throws Exception {
-    assumeTrue(FfmpegTest.isInstalled(), "ffmpeg is not installed");
+  void decodesALargeLossyWebpInStrips() throws Exception {
     assertShowsThePhoto("photo-2mp.webp");
-    Images.assertSameInStrips(parse(photo("photo-2mp.webp")), 4 << 20);
+    Images.assertSameInStrips(parse(photo("photo-2mp.webp")), 1 << 20);
+  }
+
+  @Test
+  void decodesALargeLosslessWebpWithFfmpeg() throws Exception {
+    assumeTrue(FfmpegTest.isInstalled(), "ffmpeg is not installed");
+    assertShowsThePhoto("photo-2mp-lossless.webp");
+    Images.assertSameInStrips(parse(photo("photo-2mp-lossless.webp")), 4 << 20);
+  }
+
+  @Test
+  void aRequestMayHaveMorePixelsThanOneImage() throws Exception {
+    byte[] png =
+        Images.png(Images.ihdr(6_000, 6_000, 1, 0), Images.idat(751 * 6_000), Images.iend());
+
+    assertThat(Images.decode(Collections.nCopies(8, png), "gray", 1, 1)).hasSize(8);
+  }
+
+  @Test
+  void cropsAnImageThatIsFarTallerThanWide() throws Exception {
+    byte[] rows = new byte[3 * 60_000];
+    for (int y = 29_000; y < 31_000; y++) {
+      rows[3 * y + 1] = rows[3 * y + 2] = 77;
+    }
+    byte[] png = Images.png(Images.ihdr(2, 60_000, 8, 0), Images.idat(rows), Images.iend());
+    Preprocess steps =
+        Preprocess.compile(
+            ProcessingStep.parseAll("decode(gray) resize(256) crop(224,224)"),
+            TensorSpec.parse("x:FP32[-1,1,224,224]"));
+
+    try (var images = steps.decode(List.of(ByteBuffer.wrap(png)), new ImageMemory(1 << 20))) {
+      float[] samples = new float[224 * 224];
+      images.elements().asFloatBuffer().get(samples);
+      assertThat(samples).containsOnly(77);
+    }
   }
 
   @ParameterizedTest
@@ -132,7 +169,7 @@ class PhotosTest {
     byte[] file =
         HexFormat.of().parseHex("ffd8" + hidden + HexFormat.of().formatHex(photo, 2, photo.length));
 
-    assertThatThrownBy(() -> parse(file)).hasMessageContaining("a stray marker");
+    assertThatThrownBy(() -> parse(file)).hasMessageContaining("65535 by 65535 pixels");
   }
 
   @Test

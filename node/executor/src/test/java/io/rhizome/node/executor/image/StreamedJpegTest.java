@@ -30,6 +30,7 @@ class StreamedJpegTest {
               stored.width(),
               stored.height(),
               stored.pixelBytes(),
+              Colours.PLAIN,
               new Orientation(1 + i % 8));
       Rectangle kept =
           new Rectangle(

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.executor.image;
+package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
-import io.rhizome.node.executor.ScratchFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -37,10 +36,10 @@ public final class Ffmpeg {
   private final Semaphore processes = new Semaphore(MAX_PROCESSES, true);
 
   /** Thrown if the node cannot convert any file at the moment. */
-  private static final class UnavailableException extends IOException {
+  public static final class UnavailableException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    UnavailableException(String message, @Nullable Throwable cause) {
+    public UnavailableException(String message, @Nullable Throwable cause) {
       super(message, cause);
     }
   }
@@ -54,6 +53,9 @@ public final class Ffmpeg {
   /** Returns the code for a failure to decode media, so that a good file is tried again. */
   public static Code codeOf(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof InferenceException known) {
+        return known.code();
+      }
       if (cause instanceof UnavailableException) {
         return Code.OVERLOADED;
       }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.executor.image;
+package io.rhizome.node.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,12 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class FfmpegTest {
+public class FfmpegTest {
   private static final int RATE = 16_000;
 
   @TempDir Path directory;
 
-  static boolean isInstalled() throws InterruptedException {
+  public static boolean isInstalled() throws InterruptedException {
     try {
       return new ProcessBuilder("ffmpeg", "-version").start().waitFor() == 0;
     } catch (IOException e) {
@@ -96,7 +96,7 @@ class FfmpegTest {
     Throwable failure = catchThrowable(() -> convert(Duration.ofMinutes(1)));
 
     assertThat(Thread.interrupted()).isTrue();
-    assertThat(Ffmpeg.codeOf(new ImageException("a WebP", failure).ofImage(0)))
+    assertThat(Ffmpeg.codeOf(new IOException("image 0", new IOException("a WebP", failure))))
         .isEqualTo(Code.OVERLOADED);
   }
 
