@@ -17,6 +17,7 @@ import numpy
 import onnxruntime
 import xgboost
 from job import TOLERANCE, Job
+from onnxruntime.capi.onnxruntime_pybind11_state import InvalidArgument
 from sklearn import calibration, compose, datasets, ensemble, feature_selection, impute, linear_model, preprocessing
 from sklearn.neighbors import KNeighborsClassifier
 from sklearn.pipeline import make_pipeline
@@ -28,6 +29,8 @@ WITH_GAPS = NUMBERS.mask(RANDOM.random(NUMBERS.shape) < 0.1)
 CITIES = numpy.array(["Oslo", "Köln", "Rome", "Bern"])
 WITH_CITIES = NUMBERS.assign(city=CITIES[STAGES + RANDOM.integers(0, 2, len(STAGES))])
 TYPES = {"tensor(float)": "float32", "tensor(double)": "float64", "tensor(string)": "object"}
+QUIET = onnxruntime.RunOptions()
+QUIET.log_severity_level = 4
 
 
 def forest() -> Any:
@@ -95,16 +98,30 @@ class TablesTest(unittest.TestCase):
         self.check(compose.TransformedTargetRegressor(trees, func=numpy.log1p, inverse_func=numpy.expm1))
         self.check(compose.TransformedTargetRegressor(trees, transformer=preprocessing.StandardScaler()))
 
-    def test_neighbours_with_a_few_ties_are_those_of_the_original(self) -> None:
-        for count in (1, 3, 5, 7, 10, 15):
-            with self.subTest(count):
-                self.check(KNeighborsClassifier(count), *datasets.load_iris(return_X_y=True))
-
-    def test_the_push_says_that_tied_neighbours_can_change_an_answer(self) -> None:
-        stack = ensemble.StackingClassifier([("linear", linear_model.RidgeClassifier())], KNeighborsClassifier())
-        for model in (KNeighborsClassifier(), stack):
-            _, result = self.convert(model.fit(NUMBERS, STAGES))
-            self.assertIn("can get another answer", " ".join(result["notes"]))
+    def test_a_row_gets_the_neighbours_of_the_original_or_is_refused(self) -> None:
+        random = numpy.random.default_rng(2)
+        for metric, algorithm in [
+            *[(name, "auto") for name in ("manhattan", "chebyshev", "cosine", "minkowski")],
+            *[("euclidean", name) for name in ("brute", "kd_tree", "ball_tree")],
+        ]:
+            for weights, step in (("uniform", 1), ("uniform", 0.1), ("distance", 0.1)):
+                with self.subTest(metric=metric, algorithm=algorithm, weights=weights, step=step):
+                    table, rows = (step * random.integers(0, 30, (300, 3)) for _ in range(2))
+                    power = 3 if metric == "minkowski" else 2
+                    model = KNeighborsClassifier(weights=weights, metric=metric, algorithm=algorithm, p=power)
+                    job, _ = self.convert(model.fit(table, table[:, 0] + random.normal(0, 5 * step, 300) > 15 * step))
+                    session = onnxruntime.InferenceSession(job.onnx_file)
+                    refused = 0
+                    for row in rows.astype(float):
+                        try:
+                            label, probabilities = session.run(None, {"X": row[None]}, QUIET)
+                        except InvalidArgument as error:
+                            self.assertRegex(str(error), r"Name:'/refuse_tie\d+'.*idx=1 ")
+                            refused += 1
+                            continue
+                        self.assertEqual(label, model.predict([row]))
+                        numpy.testing.assert_allclose(probabilities, model.predict_proba([row]), atol=TOLERANCE)
+                    self.assertLess(refused, 150 if metric == "chebyshev" else 100)
 
     def test_classifiers_vote(self) -> None:
         voters = [("deep", forest()), ("flat", forest().set_params(max_depth=2))]

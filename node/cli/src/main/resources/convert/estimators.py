@@ -122,11 +122,6 @@ class Conversion:
             self.add_numbers("features", self.graph.join(features, FLOAT), "transform")
         else:
             self.add_outputs(predictors.translate(self.graph, self.model, table, self.original.table_of([row])))
-        if self.graph.depends_on_ties and not samples:
-            raise UnsupportedError(
-                "for some training rows, nodes would choose others among equally near neighbours than scikit-learn; "
-                "to judge it by your own rows instead, pass --samples"
-            )
         self.graph.save(self.job.onnx_file)
         domains = refusals.Probe(self.original, row).find_domains()
         described = [describe(*pair) for pair in zip(self.columns, domains, strict=True)]
@@ -193,12 +188,6 @@ class Conversion:
         if self.graph.rounding_steps and not job.samples:
             names = ", ".join(sorted(self.graph.rounding_steps))
             job.notes.append(f"nodes compute {names} with 7 digits; check your own rows with --samples")
-        kinds = [kind_of(getattr(part, "estimator_", part)) for part in self.parts]
-        if self.graph.has_neighbours or any(kind.startswith("KNeighbors") for kind in kinds):
-            job.notes.append(
-                "a row that was not checked can get another answer than scikit-learn gives, "
-                "if its neighbours are equally near; check your own rows with --samples"
-            )
 
 
 def describe(column: Column, domain: refusals.Domain) -> dict[str, Any]:

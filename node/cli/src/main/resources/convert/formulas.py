@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Translates the estimators of scikit-learn that are a formula of numbers, in 64 bits."""
 
-import graphlib
 import itertools
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -11,9 +11,11 @@ import numpy
 import steps
 from columns import dense, kind_of
 from graphs import DOUBLE, FLOAT, INT64, Block, Graph
+from job import UnsupportedError
 
-MAX_TIED_SHARE = 0.02
-MAX_TRIED_POINTS = 200
+# The power of the differences that each metric of neighbours sums. The cosine's rows are scaled to length 1 first.
+POWERS = {"chebyshev": math.inf, "infinity": math.inf} | dict.fromkeys(["manhattan", "cityblock", "l1"], 1)
+POWERS |= dict.fromkeys(["euclidean", "l2", "sqeuclidean", "cosine"], 2)
 ACTIVATIONS = {"logistic": "Sigmoid"} | {name.lower(): name for name in ("Identity", "Relu", "Tanh", "Softmax", "Exp")}
 
 
@@ -126,67 +128,121 @@ def of_centres(graph: Graph, model: Any, features: Block) -> Scores:
     return Scores(choice=graph.apply("ArgMax", graph.apply("Neg", distances), axis=1))
 
 
-def of_neighbours(graph: Graph, model: Any, features: Block) -> Scores | None:
-    if model.effective_metric_ != "euclidean" or callable(model.weights):
-        return None
-    points = dense(model._fit_X).astype(float)
+@dataclass
+class Search:
+    """The search for neighbours. Its distances are sums of powers, without the root."""
+
+    rows: str
+    points: Any
+    power: float
+    # The distance of every point, [rows, points]. For the power 2 it is rounded more than `distances`.
+    everywhere: str
+    # The positions of the nearest points in rising order, and their distances, [rows, candidates].
+    places: str
+    distances: str
+
+
+def of_neighbours(graph: Graph, model: Any, features: Block) -> Scores:
+    """Of points at one distance, scikit-learn takes those that its search meets first. Nodes refuse such a row."""
+    metric, options, count = model.effective_metric_, model.effective_metric_params_, model.n_neighbors
+    power = options.get("p") if metric == "minkowski" and options.get("w") is None else POWERS.get(metric)
+    if power is None or callable(model.weights):
+        raise UnsupportedError(f"neighbours with weights of your own, or by the metric {metric}, are not supported")
+    points, rows = dense(model._fit_X).astype(float), features.name
+    if metric == "cosine":
+        rows, points = on_unit_sphere(graph, rows, points)
     classifies = hasattr(model, "classes_")
     known = numpy.eye(len(model.classes_))[model._y] if classifies else numpy.reshape(model._y, (len(points), -1))
-    graph.has_neighbours = True
-    order = order_for_ties(model, points, known)
-    if order is None:
-        graph.depends_on_ties = True
-    else:
-        points, known = points[order], known[order]
-    # The fast formula rounds too much to tell near neighbours apart, so it only finds candidates.
-    count = min(len(points), 2 * model.n_neighbors + 8)
-    candidates = smallest(graph, squared_distances(graph, features.name, points), count)
-    candidates = graph.apply("GatherElements", candidates, smallest(graph, candidates, count), axis=1)
-    gaps = graph.apply(
-        "Sub", graph.apply("Gather", points, candidates), graph.reshape(features.name, 1, features.width)
-    )
-    squares = graph.reshape(graph.reduce("SumSquare", gaps, axis=2), count)
-    nearest = smallest(graph, squares, model.n_neighbors)
-    targets = graph.apply("Gather", known, graph.apply("GatherElements", candidates, nearest, axis=1))
+    search = find_nearest(graph, rows, points, power, min(len(points), 2 * count + 8))
+    targets = graph.apply("Gather", known, graph.columns(search.places, range(count)))
     if model.weights == "distance":
-        squares = graph.reshape(graph.apply("GatherElements", squares, nearest, axis=1), model.n_neighbors, 1)
+        distances = graph.columns(search.distances, range(count))
+        if metric not in ("cosine", "sqeuclidean") and power != math.inf:
+            distances = graph.apply("Pow", distances, 1 / power)
         # A neighbour at no distance outweighs all others.
-        distances = graph.apply("Max", graph.apply("Sqrt", squares), 1e-150)
-        mean = graph.reduce("Sum", graph.apply("Mul", targets, normalize(graph, graph.apply("Reciprocal", distances))))
+        weights = normalize(graph, graph.apply("Reciprocal", graph.apply("Max", distances, 1e-150)))
+        mean = graph.reduce("Sum", graph.apply("Mul", targets, graph.reshape(weights, count, 1)))
     else:
         mean = graph.reduce("Mean", targets)
     mean = graph.reshape(mean, known.shape[1])
+    if len(points) > count:
+        mean = graph.refuse_ties(mean, find_ties(graph, model, search, known))
+    if classifies and model.weights == "distance" and known.shape[1] > 1:
+        # If two classes weigh the same, the order of additions decides.
+        best = graph.apply("GatherElements", mean, smallest(graph, graph.apply("Neg", mean), 2), axis=1)
+        mean = graph.refuse_ties(mean, graph.apply("Less", graph.apply("Gemm", best, [[1], [-1]]), 1e-12))
     return classify(graph, mean) if classifies else Scores(mean, known.shape[1])
+
+
+def on_unit_sphere(graph: Graph, rows: str, points: Any) -> tuple[str, Any]:
+    """Scales to length 1. Zeros have the cosine 0 with everything, so they point along an axis of their own."""
+    lengths = numpy.linalg.norm(points, axis=1, keepdims=True)
+    points = numpy.hstack([points / numpy.maximum(lengths, 1e-300), lengths == 0, 0 * lengths])
+    length = graph.apply("Sqrt", graph.reduce("SumSquare", rows))
+    scaled = graph.apply("Div", rows, graph.apply("Max", length, 1e-300))
+    is_zero = graph.apply("Cast", graph.apply("Equal", length, 0), to=DOUBLE)
+    return graph.apply("Concat", scaled, graph.apply("Mul", is_zero, [0, 1]), axis=1), points
+
+
+def find_nearest(graph: Graph, rows: str, points: Any, power: float, count: int) -> Search:
+    if power != 2:
+        everywhere = ""
+        for index, column in enumerate(points.T):
+            gaps = graph.apply("Abs", graph.apply("Sub", graph.columns(rows, [index]), column))
+            gaps = gaps if power in (1, math.inf) else graph.apply("Pow", gaps, power)
+            everywhere = graph.apply("Max" if power == math.inf else "Add", everywhere, gaps) if index else gaps
+        places = smallest(graph, everywhere, count)
+        return Search(rows, points, power, everywhere, places, graph.apply("GatherElements", everywhere, places, axis=1))
+    # The fast formula rounds too much to tell near neighbours apart, so it only finds candidates.
+    everywhere = squared_distances(graph, rows, points)
+    candidates = smallest(graph, everywhere, count)
+    gaps = graph.apply("Sub", graph.apply("Gather", points, candidates), graph.reshape(rows, 1, points.shape[1]))
+    squares = graph.reshape(graph.reduce("SumSquare", gaps, axis=2), count)
+    order = smallest(graph, squares, count)
+    places, distances = (graph.apply("GatherElements", values, order, axis=1) for values in (candidates, squares))
+    return Search(rows, points, power, everywhere, places, distances)
 
 
 def smallest(graph: Graph, values: str, count: int) -> str:
     return graph.apply("TopK", values, graph.constant([count], numpy.int64), largest=0, output=1)
 
 
-def order_for_ties(model: Any, points: Any, targets: Any) -> list[int] | None:
-    """Of rows at one distance, a node takes the first ones, and scikit-learn those that its search meets first.
+def find_ties(graph: Graph, model: Any, search: Search, known: Any) -> str:
+    """Tells for each row whether the last neighbour and the next point are equally near, among unequal targets."""
+    last, following = (graph.columns(search.distances, [model.n_neighbors - 1 + step]) for step in (0, 1))
+    margin = rounding_of(graph, model, search, last)
+    # An overflow gives NaN, which must count as a tie.
+    are_tied = graph.apply("Not", graph.apply("Greater", graph.apply("Sub", following, last), margin))
+    if model.weights == "distance":
+        has_twin = graph.apply("Equal", graph.columns(search.distances, [0]), 0)
+        is_outweighed = graph.apply("And", has_twin, graph.apply("Greater", last, margin))
+        are_tied = graph.apply("And", are_tied, graph.apply("Not", is_outweighed))
+    if search.power == 2:
+        offsets = graph.reduce("SumSquare", graph.apply("Sub", search.rows, numpy.median(search.points, axis=0)))
+        error = 4 * (8 + search.points.shape[1]) * numpy.finfo(float).eps
+        margin = graph.apply("Add", margin, graph.apply("Mul", graph.apply("Add", offsets, last), error))
+    are_apart = graph.apply("Greater", graph.apply("Abs", graph.apply("Sub", search.everywhere, last)), margin)
+    codes = graph.constant(numpy.unique(known, axis=0, return_inverse=True)[1].ravel(), numpy.int64)
+    are_alike = graph.apply(
+        "Equal", codes, graph.apply("Gather", codes, graph.columns(search.places, [model.n_neighbors - 1]))
+    )
+    are_harmless = graph.apply("Cast", graph.apply("Or", are_apart, are_alike), to=FLOAT)
+    return graph.apply("And", are_tied, graph.apply("Less", graph.reduce("Min", are_harmless), graph.constant(1, "f4")))
 
-    Returns an order in which both agree for the training rows. If ties often matter, it would not hold for other rows.
-    """
-    tried = slice(None, None, 1 + len(points) // MAX_TRIED_POINTS)
-    earlier: dict[int, set[int]] = {index: set() for index in range(len(points))}
-    differing = 0
-    for point, chosen in zip(points[tried], model.kneighbors(model._fit_X[tried], return_distance=False), strict=True):
-        squares = ((points - point) ** 2).sum(axis=1)
-        first = numpy.argsort(squares, kind="stable")[: model.n_neighbors]
-        tied = numpy.flatnonzero(squares == squares[first[-1]])
-        if not numpy.allclose(targets[first].sum(axis=0), targets[chosen].sum(axis=0)):
-            differing += 1
-            if differing > MAX_TIED_SHARE * len(points[tried]) or not set(first) ^ set(chosen) <= set(tied):
-                return None
-        if not numpy.allclose(targets[tied], targets[tied[0]]):
-            taken = set(tied) & set(chosen)
-            for index in set(tied) - taken:
-                earlier[index] |= taken
-    try:
-        return list(graphlib.TopologicalSorter(earlier).static_order() if differing else earlier)
-    except graphlib.CycleError:
-        return None
+
+def rounding_of(graph: Graph, model: Any, search: Search, distance: str) -> str:
+    """Bounds the error of a distance in scikit-learn and here, which grows with the size of the row's numbers."""
+    is_narrow = graph.rounding_steps or (model._fit_method == "brute" and model._fit_X.dtype == numpy.float32)
+    error = (8 + math.sqrt(search.points.shape[1])) * float(numpy.finfo(numpy.float32 if is_narrow else float).eps)
+    size = graph.reduce("L1", search.rows)
+    if search.power == 2 and model._fit_method == "brute":
+        # This search subtracts squares of the numbers themselves.
+        scale = graph.reduce("SumSquare", search.rows)
+    elif search.power in (1, math.inf):
+        scale = size
+    else:
+        scale = graph.apply("Mul", graph.apply("Pow", distance, 1 - 1 / search.power), size)
+    return graph.apply("Mul", graph.apply("Add", scale, distance), error)
 
 
 def of_support_vectors(graph: Graph, model: Any, features: Block) -> Scores | None:

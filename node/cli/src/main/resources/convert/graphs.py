@@ -45,9 +45,6 @@ class Graph:
         self.opsets = dict(OPSETS)
         # The steps that compute in 32 bits although their originals use 64.
         self.rounding_steps: set[str] = set()
-        # True if the original chooses otherwise among neighbours at the same distance.
-        self.depends_on_ties = False
-        self.has_neighbours = False
 
     def add_input(self, name: str, element: int, width: int) -> Block:
         self.inputs.append(helper.make_tensor_value_info(name, element, [None, width]))
@@ -86,6 +83,18 @@ class Graph:
 
     def columns(self, value: str, positions: Any) -> str:
         return self.apply("Gather", value, self.constant(positions, numpy.int64), axis=1)
+
+    def refuse_ties(self, values: str, are_tied: str) -> str:
+        """Returns the values, but lets the model fail if a row is tied. OnnxErrors.java reads the row from the error.
+
+        The operator gathers a text, because a GPU does not check indexes, and leaves texts to the CPU.
+        """
+        ones = self.apply("Cast", self.apply("Or", are_tied, self.constant(True, bool)), to=INT64)
+        numbers = self.apply("CumSum", ones, self.constant(0, numpy.int64))
+        indexes = self.apply("Where", are_tied, numbers, self.constant(0, numpy.int64))
+        zeros = self.apply("Gather", self.constant(["0"], object), indexes)
+        self.nodes[-1].name = f"/refuse_tie{len(self.nodes)}"
+        return self.apply("Add", values, self.apply("Cast", zeros, to=DOUBLE))
 
     def join(self, blocks: list[Block], element: int) -> Block:
         """Returns the blocks side by side, as numbers of one type."""

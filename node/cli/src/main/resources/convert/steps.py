@@ -132,6 +132,8 @@ def convert_step(graph: Graph, step: Any, numbers: Block) -> list[str]:
     import skl2onnx
     from skl2onnx.common import data_types, exceptions
 
+    if any(kind_of(part).startswith("KNeighbors") for part in [step, *step.get_params().values()]):
+        raise UnsupportedError(f"nodes cannot tell if equally near neighbours decide a {type(step).__name__}'s answer")
     keep_paths_of_missing_values()
     if kind_of(step) not in ROUNDING:
         graph.rounding_steps.add(type(step).__name__)

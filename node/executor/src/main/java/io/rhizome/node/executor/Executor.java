@@ -153,6 +153,7 @@ public interface Executor extends AutoCloseable {
    * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
    * @param classes the number of top classes that replace an output, by its name
    * @param requester decides the turn of the request's parts
+   * @param textTokens the most tokens that a ranker reads of each text; 0 for as many as fit
    */
   record Inference(
       Digest model,
@@ -160,7 +161,8 @@ public interface Executor extends AutoCloseable {
       List<String> outputs,
       long deadlineNanos,
       Map<String, Integer> classes,
-      Requester requester) {
+      Requester requester,
+      int textTokens) {
 
     /** A request that competes with no others. */
     public Inference(
@@ -169,7 +171,7 @@ public interface Executor extends AutoCloseable {
         List<String> outputs,
         long deadlineNanos,
         Map<String, Integer> classes) {
-      this(model, inputs, outputs, deadlineNanos, classes, Requester.LOCAL);
+      this(model, inputs, outputs, deadlineNanos, classes, Requester.LOCAL, 0);
     }
 
     /** A request for the outputs as they are. */
@@ -200,8 +202,12 @@ public interface Executor extends AutoCloseable {
     /** Called when a worker starts the request. */
     default void onStarted() {}
 
-    /** Called before the response if the model read only a part of the texts at these indexes. */
-    default void onTruncated(List<Integer> texts) {}
+    /**
+     * Called before the response if the texts or lists of detections in these rows were cut.
+     *
+     * @param tokenLimit the most tokens that the model reads of a text; 0 for images
+     */
+    default void onTruncated(List<Integer> rows, int tokenLimit) {}
 
     /** Called before the response by an executor that measures these times. */
     default void onTimed(Times times) {}

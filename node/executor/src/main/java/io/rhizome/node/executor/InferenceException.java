@@ -39,6 +39,10 @@ public final class InferenceException extends Exception {
     LONG_INPUT,
     /** A model's encoder of categories does not know a value. */
     UNKNOWN_CATEGORY,
+    /** A row's nearest neighbours are not unique. */
+    TIED_NEIGHBOURS,
+    /** The model computed NaN or an infinity for a row. */
+    NOT_A_NUMBER,
     /** An input is no image of any known format. */
     NO_IMAGE
   }
@@ -63,6 +67,16 @@ public final class InferenceException extends Exception {
     super(message, cause);
     this.code = code;
     this.detail = detail;
+  }
+
+  /** Creates the failure of a row for which the model computed NaN or an infinity. */
+  public static InferenceException notANumber(long row, double value) {
+    return new InferenceException(
+        Code.MODEL_FAILED,
+        Detail.NOT_A_NUMBER,
+        "row %d: the model computed %s, so it has no answer; check that row's input, or push the model with 32 bits if it has 16"
+            .formatted(row, value),
+        null);
   }
 
   public Detail detail() {

@@ -35,6 +35,20 @@ public final class TensorNumbers {
     };
   }
 
+  /** Fails with {@code MODEL_FAILED} if one of so many rows of FP32 or FP64 is not finite. */
+  public void requireFinite(long rows) throws InferenceException {
+    int count = count();
+    for (int i = 0; i < count; i++) {
+      double value =
+          datatype == Datatype.FP32
+              ? data.getFloat(i * Float.BYTES)
+              : data.getDouble(i * Double.BYTES);
+      if (!Double.isFinite(value)) {
+        throw InferenceException.notANumber(i / (count / rows), value);
+      }
+    }
+  }
+
   /** Returns an element in a type that holds it exactly. A BOOL is 0 or 1. */
   public Number get(int index) {
     int at = index * datatype.elementBytes();

@@ -16,7 +16,7 @@ public final class RecordingListener implements Executor.Responses {
   private volatile List<Integer> truncated = List.of();
 
   @Override
-  public void onTruncated(List<Integer> texts) {
+  public void onTruncated(List<Integer> texts, int tokenLimit) {
     truncated = texts;
   }
 

@@ -16,7 +16,9 @@ public enum Reason {
   ENGINE_DECLINED,
   /** An input of this length needs more working memory than a node has. */
   INPUT_TOO_LONG,
-  /** The input is no image of any known format. */
+  /** An input has more tokens than its model reads, and nobody has permitted a cut. */
+CONTEXT_EXCEEDED,
+/** The input is no image of any known format. */
   NOT_AN_IMAGE,
   /** A pipeline's payload has nothing of a reading. */
   NOT_A_READING,

@@ -29,8 +29,9 @@ public final class ConversionCheck {
    * @param requests the number of compared requests
    * @param example the file of the first one that is small enough to be signed, and is not the
    *     user's
+   * @param notes lines for the user
    */
-  public record Passed(int requests, Optional<Path> example) {}
+  public record Passed(int requests, Optional<Path> example, List<String> notes) {}
 
   /**
    * Runs each case that the manifest takes. A model without a task takes no texts or images.
@@ -76,7 +77,7 @@ public final class ConversionCheck {
           "the conversion cannot be checked, because no test input fits %s; leave out --input"
               .formatted(manifest.inputs()));
     }
-    return new Passed(requests, Optional.ofNullable(signed));
+    return new Passed(requests, Optional.ofNullable(signed), List.of());
   }
 
   /**
@@ -107,6 +108,7 @@ public final class ConversionCheck {
     report.accept(
         "checked: %d test requests get the answers of %s"
             .formatted(check.requests(), conversion.library()));
+    check.notes().forEach(report);
     if (check.example().isEmpty()) {
       report.accept(
           "note: no test request is small enough to be signed, so nodes only test that the model runs");

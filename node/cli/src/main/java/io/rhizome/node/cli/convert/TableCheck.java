@@ -6,9 +6,12 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.InferenceException.Detail;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.protocol.MalformedException;
@@ -29,6 +32,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a converted model of tables with its original. The rows go as JSON through the reader of
@@ -40,6 +45,11 @@ final class TableCheck {
   private final Conversion conversion;
   private final Manifest manifest;
   private final TableSchema schema;
+  private int comparedRows;
+  private int tiedRows;
+
+  /** The first test rows that the model has answered, which are signed with it. */
+  private @Nullable Example signed;
 
   TableCheck(Conversion conversion, Manifest manifest) throws IOException {
     this.conversion = conversion;
@@ -50,20 +60,31 @@ final class TableCheck {
   /** See {@link ConversionCheck#run}. */
   ConversionCheck.Passed run(Map<String, Path> files, Path folder)
       throws IOException, InterruptedException {
-    Example signed = firstAnswered();
+    Example first = firstAnswered();
     try (LocalTrial trial = new LocalTrial()) {
-      trial.load(ConversionCheck.withTrialInputs(manifest, signed, folder), files, folder);
+      trial.load(ConversionCheck.withTrialInputs(manifest, first, folder), files, folder);
       for (Path file : conversion.cases()) {
-        compare(trial, Json.MAPPER.readTree(file.toFile()), Example.read(file));
+        JsonNode recorded = Json.MAPPER.readTree(file.toFile());
+        compare(trial, recorded, instances(recorded), Example.read(file));
       }
     } catch (InferenceException e) {
       throw ConversionCheck.failure("the converted model does not run: " + e.getMessage());
     }
+    if (tiedRows > comparedRows || (tiedRows > 0 && signed == null)) {
+      throw ConversionCheck.failure(
+          "%d of %d rows have equally near neighbours with different answers, so nodes would refuse most rows; train with features that tell them apart"
+              .formatted(tiedRows, tiedRows + comparedRows));
+    }
     Path file = folder.resolve(Example.FILE);
-    signed.write(file);
+    (signed == null ? first : signed).write(file);
     return new ConversionCheck.Passed(
         conversion.cases().size(),
-        Files.size(file) <= Example.MAX_SIGNED_BYTES ? Optional.of(file) : Optional.empty());
+        Files.size(file) <= Example.MAX_SIGNED_BYTES ? Optional.of(file) : Optional.empty(),
+        tiedRows == 0
+            ? List.of()
+            : List.of(
+                "note: nodes refuse %d of the %d compared rows, because equally near neighbours have different answers"
+                    .formatted(tiedRows, tiedRows + comparedRows)));
   }
 
   private Example firstAnswered() throws IOException {
@@ -84,18 +105,28 @@ final class TableCheck {
     throw ConversionCheck.failure("the original refuses all test rows; pass some with --samples");
   }
 
-  private void compare(LocalTrial trial, JsonNode recorded, Example right)
+  private void compare(LocalTrial trial, JsonNode recorded, JsonNode rows, Example right)
       throws IOException, InterruptedException {
-    JsonNode rows = instances(recorded);
     String refusal = recorded.path("refusal").asText();
+    List<Tensor> inputs;
     List<Tensor> answer;
     try {
-      answer = trial.run(read(manifest, rows));
+      inputs = read(manifest, rows);
+      answer = trial.run(inputs);
     } catch (InferenceException e) {
       if (!refusal.isEmpty() && e.code() == Code.INVALID_ARGUMENT) {
         return;
       }
-      throw difference(recorded, "it fails: " + e.getMessage());
+      boolean isTied = e.detail() == Detail.TIED_NEIGHBOURS;
+      if ((isTied || e.detail() == Detail.NOT_A_NUMBER) && rows.size() > 1) {
+        compareHalves(trial, recorded, rows, right);
+      } else if (isTied) {
+        tiedRows++;
+      } else if (e.detail() != Detail.NOT_A_NUMBER
+          || (refusal.isEmpty() && areFinite(right.outputs()))) {
+        throw difference(recorded, "it fails: " + e.getMessage());
+      }
+      return;
     }
     if (!refusal.isEmpty()) {
       throw difference(
@@ -107,6 +138,32 @@ final class TableCheck {
     if (difference.isPresent()) {
       throw difference(recorded, "its " + difference.get());
     }
+    comparedRows += rows.size();
+    if (signed == null && recorded.path("origin").asText().equals("test rows")) {
+      signed = new Example(inputs, right.outputs(), right.tolerance());
+    }
+  }
+
+  /** One refused row fails its whole request, and the others must still be compared. */
+  private void compareHalves(LocalTrial trial, JsonNode recorded, JsonNode rows, Example right)
+      throws IOException, InterruptedException {
+    int half = (rows.size() + 1) / 2;
+    List<List<Tensor>> answers = BatchRows.parts(right.outputs(), half);
+    for (int i = 0; i < answers.size(); i++) {
+      ArrayNode part = Json.MAPPER.createArrayNode();
+      rows.valueStream().skip((long) i * half).limit(half).forEach(part::add);
+      compare(trial, recorded, part, new Example(List.of(), answers.get(i), right.tolerance()));
+    }
+  }
+
+  private static boolean areFinite(List<Tensor> outputs) {
+    return outputs.stream()
+        .filter(output -> output.datatype() == Datatype.FP32)
+        .map(TensorNumbers::of)
+        .allMatch(
+            numbers ->
+                IntStream.range(0, numbers.count())
+                    .allMatch(i -> Float.isFinite(numbers.get(i).floatValue())));
   }
 
   private JsonNode instances(JsonNode recorded) {

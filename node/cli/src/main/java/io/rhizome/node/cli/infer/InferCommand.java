@@ -10,6 +10,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
@@ -66,6 +67,9 @@ public final class InferCommand implements Callable<Integer> {
       description = "The request timeout (default: ${DEFAULT-VALUE}).")
   long timeoutSeconds;
 
+  @Option(names = "--truncate", description = "Cut texts that are too long for the model.")
+  boolean truncate;
+
   @Option(names = "--json", description = "Print the response as Open Inference Protocol v2 JSON.")
   boolean json;
 
@@ -88,6 +92,9 @@ public final class InferCommand implements Callable<Integer> {
         request = texts.request(MediaRequest.model(stub, model, version));
       } else {
         request = MediaRequest.of(MediaRequest.model(stub, model, version), files);
+      }
+      if (truncate) {
+        Truncation.permit(request, true);
       }
       CallTimer timer = new CallTimer();
       ModelInferResponse response =

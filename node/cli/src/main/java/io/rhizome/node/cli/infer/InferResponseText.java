@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
@@ -29,12 +28,15 @@ public final class InferResponseText {
   private static final OutputForms ALL_JSON = new OutputForms(false, new TreeMap<>());
 
   private final JsonNode response;
-  private final Set<Integer> truncated;
+  private final List<String> cuts;
   private final AnsweringModel model;
 
   /** Throws {@link IOException} if the response is malformed. */
   public InferResponseText(ModelInferResponse response) throws IOException {
-    this.truncated = Truncation.of(response);
+    this.cuts =
+        Truncation.of(response).stream()
+            .map(row -> Truncation.describe(response, "text " + (row + 1), "image " + (row + 1)))
+            .toList();
     this.model = AnsweringModel.of(response);
     try {
       this.response = Json.MAPPER.readTree(InferResponseWriter.write(response, ALL_JSON).bytes());
@@ -58,9 +60,7 @@ public final class InferResponseText {
       printOutputs(out);
     }
     lines.forEach(out::println);
-    for (int text : truncated) {
-      out.println("text %d is too long for the model, which read a part of it".formatted(text + 1));
-    }
+    cuts.forEach(out::println);
     String escalation = parameter("rhizome_escalation");
     if (escalation.equals("answered")) {
       out.println("escalated: the second model answered");

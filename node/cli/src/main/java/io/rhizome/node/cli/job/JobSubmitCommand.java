@@ -135,6 +135,11 @@ final class JobSubmitCommand implements Callable<Integer> {
           "Submit nothing, but show each site's cost and end. Runs up to eight items to measure them.")
   boolean dryRun;
 
+  @Option(
+      names = "--truncate",
+      description = "Cut texts that are too long for the model. Otherwise their items fail.")
+  boolean truncate;
+
   @Option(names = "--wait", description = "Wait for the job to end, like job watch.")
   boolean wait;
 
@@ -177,7 +182,7 @@ final class JobSubmitCommand implements Callable<Integer> {
       warnIfUnknown(client, err);
       JobInfo accepted =
           new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
-              .send(wanted, items, fresh);
+              .send(wanted, truncate ? new TruncatingInput(items) : items, fresh);
       if (!finishBy.isEmpty() && accepted.getFinishByMillis() == 0) {
         err.println("warning: --finish-by has no effect: the job was submitted without it before");
       }

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.Surrogates;
 import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -88,6 +89,11 @@ record JsonRows(LineRows lines, String field, List<String> columns) implements T
         throw new ConfigException(
             "%s: has no text in a field '%s': %s; name the field with --column"
                 .formatted(where, field, Excerpt.of(line.text())));
+      }
+      if (Surrogates.hasUnpaired(object.path(field).asText())) {
+        throw new ConfigException(
+            "%s: field '%s' has half a character (an unpaired surrogate); remove it, and split texts only between whole characters"
+                .formatted(where, field));
       }
       return object;
     } catch (JsonProcessingException e) {

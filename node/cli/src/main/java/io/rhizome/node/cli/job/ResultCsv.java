@@ -33,10 +33,8 @@ final class ResultCsv {
 
   void write(JobResult result) {
     if (isTruncated(result)) {
-      err.println(
-          "warning: item "
-              + result.getItem()
-              + " is too long for the model, which read a part of it");
+      String item = "item " + result.getItem();
+      err.println("warning: " + Truncation.describe(result.getAnswer(), item, item));
     }
     row(Integer.toString(result.getItem()), id(result), cells(result), version(result));
   }

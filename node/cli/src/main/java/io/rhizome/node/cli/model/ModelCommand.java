@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
       ModelLoadCommand.class,
       ModelUnloadCommand.class,
       ModelRemoveCommand.class,
+      ModelTruncateCommand.class,
       ModelSignCommand.class,
       ModelVerifyCommand.class,
       ModelGarbageCommand.class

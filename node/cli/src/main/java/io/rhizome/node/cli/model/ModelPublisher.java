@@ -12,6 +12,7 @@ import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ProcessingStep;
@@ -64,6 +65,11 @@ final class ModelPublisher {
 
   @Option(names = "--param", paramLabel = "KEY=VALUE", description = "An engine parameter.")
   Map<String, String> parameters = new TreeMap<>();
+
+  @Option(
+      names = "--truncate",
+      description = "Cut texts that are too long for the model, unless a request forbids that.")
+  boolean truncate;
 
   @Option(
       names = "--example",
@@ -167,6 +173,9 @@ final class ModelPublisher {
             ? RepositoryTask.find(local.repository(), in, out, err)
             : Optional.empty();
     task.ifPresent(found -> allParameters.putAll(found.parameters()));
+    if (truncate) {
+      allParameters.put(Truncation.PERMISSION, "true");
+    }
     LocalModel model = task.map(found -> local.with(found.files())).orElse(local);
     return new Draft(
         new Manifest(

@@ -8,6 +8,7 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.ModelFile;
@@ -79,6 +80,16 @@ final class ModelShowCommand implements Callable<Integer> {
     }
     out.println("inputs    " + tensors(manifest.inputs()));
     out.println("outputs   " + tensors(manifest.outputs()));
+    if (shown.getTokenLimit() > 0) {
+      boolean cuts = Boolean.parseBoolean(manifest.parameters().get(Truncation.PERMISSION));
+      out.println(
+          "limit     %d tokens of a text; a longer one is cut %s"
+              .formatted(
+                  shown.getTokenLimit(),
+                  cuts
+                      ? "unless its request forbids that"
+                      : "only if its request or `model truncate` permits that"));
+    }
     manifest.parameters().forEach((key, value) -> out.println("param     " + key + "=" + value));
     if (shown.getFilesCount() == 0) {
       return;

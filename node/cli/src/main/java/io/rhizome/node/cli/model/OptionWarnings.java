@@ -7,6 +7,7 @@ import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.backend.OnnxBackend;
 import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.backend.TorchSignature;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ final class OptionWarnings {
     }
     List<String> warnings = new ArrayList<>();
     for (String name : given.keySet()) {
-      if (!known.contains(name)) {
+      if (!known.contains(name) && !name.equals(Truncation.PERMISSION)) {
         warnings.add(
             "warning: unknown parameter '%s' is ignored; the engine '%s' takes %s"
                 .formatted(name, engine, known));

@@ -118,6 +118,9 @@ public final class UpgradeCommand implements Callable<Integer> {
       push(releases, packages);
       ApplyWarnings.of(List.of(document), view.snapshot(), view.fleet())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
+      try (NodeClient client = policy.node.connect()) {
+        LongTextNotice.print(client, view, spec.commandLine().getErr());
+      }
       version = view.propose(List.of(PlannedChange.of(document, view.snapshot()).change()));
     } catch (StatusRuntimeException e) {
       if (window != null && e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {

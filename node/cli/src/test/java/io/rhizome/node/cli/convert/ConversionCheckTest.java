@@ -64,7 +64,7 @@ class ConversionCheckTest {
         new Example(List.of(ByteStrings.ofTexts("text", List.of(1L), List.of("a"))), List.of(), 0);
 
     assertThat(check(text, right(), right()))
-        .isEqualTo(new ConversionCheck.Passed(2, Optional.of(folder.resolve("1.json"))));
+        .isEqualTo(new ConversionCheck.Passed(2, Optional.of(folder.resolve("1.json")), List.of()));
     assertThatThrownBy(() -> check(text)).hasMessageContaining("cannot be checked");
   }
 

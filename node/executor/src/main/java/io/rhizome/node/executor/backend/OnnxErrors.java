@@ -23,9 +23,12 @@ final class OnnxErrors {
   private static final Pattern CUDA_FAILURE =
       Pattern.compile("(CUDA|CUDNN|CUBLAS|CUFFT|CURAND) failure \\d+: [^;\\n]{0,200}");
 
+  /** The operator that {@code formulas.py} lets fail at a tie. Its index is the row plus one. */
+  private static final Pattern TIE = Pattern.compile("(?s)Name:'/refuse_tie\\d*'.*?idx=(\\d{1,9})");
+
   private OnnxErrors() {}
 
-  /** Converts the failure of a call. An unknown category is the client's error. */
+  /** Converts the failure of a call. An unknown category and a tie lie in the input. */
   static InferenceException ofCall(OrtException e) {
     if (String.valueOf(e.getMessage()).contains("Unknown Category and zeros = 0")) {
       return new InferenceException(
@@ -33,6 +36,15 @@ final class OnnxErrors {
           Detail.UNKNOWN_CATEGORY,
           "an input has an unknown category: send only values that the model was trained with, or train it with OneHotEncoder(handle_unknown=\"ignore\"). %s"
               .formatted(brief(e)),
+          e);
+    }
+    Matcher tie = TIE.matcher(String.valueOf(e.getMessage()));
+    if (tie.find()) {
+      return new InferenceException(
+          Code.INVALID_ARGUMENT,
+          Detail.TIED_NEIGHBOURS,
+          "row %d: several neighbours with different answers are equally near, and scikit-learn may take any of them; leave that row out, or train with features that tell them apart"
+              .formatted(Integer.parseInt(tie.group(1)) - 1),
           e);
     }
     return new InferenceException(code(e, Code.MODEL_FAILED), brief(e), e);

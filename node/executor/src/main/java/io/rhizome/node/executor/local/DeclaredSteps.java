@@ -6,12 +6,14 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Reshapes;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.OptionalInputs;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.tables.MethodOutputs;
+import io.rhizome.node.executor.tables.OldConversion;
 import io.rhizome.node.executor.tables.TableRequests;
 import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.executor.tasks.Classifier;
@@ -19,6 +21,8 @@ import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.executor.tasks.ModelTask;
 import io.rhizome.node.executor.tasks.PaddingSample;
 import io.rhizome.node.executor.tasks.RowCost;
+import io.rhizome.node.executor.tasks.TaskOptions;
+import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.store.Datatype;
@@ -55,6 +59,9 @@ final class DeclaredSteps implements AutoCloseable {
   private final TopClasses topClasses;
   private final OptionalInputs optional;
   private final @Nullable TableRequests table;
+  private final boolean isOldConversion;
+  private final boolean predicts;
+  private final int tokenLimit;
 
   private DeclaredSteps(Manifest manifest, Path directory, ImageMemory memory)
       throws IOException, InferenceException {
@@ -66,12 +73,15 @@ final class DeclaredSteps implements AutoCloseable {
         TableSchema.isIn(manifest)
             ? new TableRequests(TableSchema.read(directory), manifest.inputs())
             : null;
+    this.isOldConversion = OldConversion.isIn(manifest, directory);
+    this.predicts = MethodOutputs.isPrediction(manifest.outputs().get(0).name());
     this.topClasses = new TopClasses(manifest, directory);
     this.classifier =
         manifest.postprocess().isEmpty()
             ? null
             : new Classifier(
                 Postprocess.compile(manifest.postprocess(), manifest.outputs().get(0)));
+    this.tokenLimit = TaskType.tokenLimit(manifest, directory);
     // Only the task must be closed, so nothing may fail after it.
     this.task = task(manifest, directory, memory);
   }
@@ -108,6 +118,11 @@ final class DeclaredSteps implements AutoCloseable {
   /** Returns whether the cost of a row is known, so that a large request can run in parts. */
   boolean runsInParts() {
     return task != null;
+  }
+
+  /** See {@link TaskType#tokenLimit}. */
+  int tokenLimit() {
+    return tokenLimit;
   }
 
   Reshapes reshapes() {
@@ -158,6 +173,29 @@ final class DeclaredSteps implements AutoCloseable {
     return Tensors.inputs(TextShapes.expected(manifest, flat), flat);
   }
 
+  /** Fails with {@code INVALID_ARGUMENT} if the model may answer a checked row wrongly. */
+  void requireExactRows(List<Tensor> inputs) throws InferenceException {
+    if (isOldConversion) {
+      OldConversion.check(manifest.name(), inputs);
+    }
+  }
+
+  /**
+   * Fails with {@code MODEL_FAILED} if a task's answer or a prediction for a table holds NaN or an
+   * infinity. The meaning of other tensors is unknown, so they pass as the model gave them.
+   */
+  void requireNumbers(List<Tensor> inputs, List<Tensor> outputs) throws InferenceException {
+    if (manifest.task() == null ? !predicts : !areEncoded(inputs)) {
+      return;
+    }
+    for (Tensor output : outputs) {
+      if (output.datatype() == Datatype.FP32 || output.datatype() == Datatype.FP64) {
+        TensorNumbers.of(output)
+            .requireFinite(output.shape().isEmpty() ? 1 : output.shape().get(0));
+      }
+    }
+  }
+
   /** Returns a bound on the memory that {@link #checkInputs} takes. */
   long copiedBytes(List<Tensor> given) {
     return table == null ? 0 : table.copiedBytes(given);
@@ -168,8 +206,12 @@ final class DeclaredSteps implements AutoCloseable {
     if (table != null && !areEncoded(given)) {
       return MethodOutputs.declare(manifest.clientOutputs());
     }
-    return manifest.task() != null && !areEncoded(given)
-        ? manifest.outputs()
+    if (manifest.task() != null && !areEncoded(given)) {
+      return manifest.outputs();
+    }
+    TensorSpec first = manifest.clientOutputs().get(0);
+    return tokenLimit > 0 && first.name().equals(TaskOutputs.EMBEDDING)
+        ? List.of(first, new TensorSpec(TaskOutputs.RAW_EMBEDDING, first.datatype(), first.shape()))
         : manifest.clientOutputs();
   }
 
@@ -233,13 +275,10 @@ final class DeclaredSteps implements AutoCloseable {
     return task == null ? List.of() : task.paddingSamples();
   }
 
-  /**
-   * Runs a validated request with preprocessing and postprocessing.
-   *
-   * @param wanted the names of the requested outputs; empty for all
-   */
-  List<Tensor> run(List<Tensor> inputs, List<String> wanted, RequestCalls model)
+  /** Runs a validated request with preprocessing and postprocessing. */
+  List<Tensor> run(List<Tensor> inputs, TaskOptions options, RequestCalls model)
       throws InferenceException {
+    List<String> wanted = options.outputs();
     if (task == null || !areEncoded(inputs)) {
       List<Tensor> outputs = classify(model.runTensors(inputs), wanted);
       return table == null ? outputs : MethodOutputs.add(outputs, wanted);
@@ -254,7 +293,7 @@ final class DeclaredSteps implements AutoCloseable {
                 .formatted(input.name(), elements, RequestLimits.MAX_ROWS));
       }
     }
-    return classify(task.run(inputs, model), wanted);
+    return classify(task.run(inputs, options, model), wanted);
   }
 
   /** Returns the cost of a row of the model's own inputs. */

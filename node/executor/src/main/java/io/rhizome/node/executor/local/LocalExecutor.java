@@ -490,6 +490,7 @@ public final class LocalExecutor implements Executor {
       }
       DeclaredSteps steps = resident.steps();
       List<Tensor> inputs = steps.checkInputs(request.inputs());
+      steps.requireExactRows(inputs);
       Tensors.requireOutputs(steps.outputs(request.inputs()), request.outputs());
       admitted = true;
       return new Task(taskOwner, resident, request, inputs, copied, responses);

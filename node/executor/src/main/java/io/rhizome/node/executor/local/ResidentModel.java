@@ -10,6 +10,7 @@ import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.tasks.TaskOptions;
 import io.rhizome.store.Manifest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -115,7 +116,7 @@ final class ResidentModel {
    */
   List<Tensor> run(List<Tensor> inputs, List<String> wanted, StopSignal stop)
       throws InferenceException {
-    return steps.run(inputs, wanted, calls(stop));
+    return steps.run(inputs, new TaskOptions(wanted, 0), calls(stop));
   }
 
   /** Returns the model calls of a trial, whose times nobody reads. */

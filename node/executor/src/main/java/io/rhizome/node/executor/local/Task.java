@@ -11,7 +11,8 @@ import io.rhizome.node.executor.Requester;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.tasks.TruncatedTexts;
+import io.rhizome.node.executor.tasks.TaskOptions;
+import io.rhizome.node.executor.tasks.TruncatedRows;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -152,7 +153,12 @@ final class Task implements Runnable, Cancellable {
       task.stop = shared;
       task.clock = sharedClock;
     }
-    return resident.steps().run(rows, request.outputs(), resident.calls(shared, sharedClock));
+    return resident
+        .steps()
+        .run(
+            rows,
+            new TaskOptions(request.outputs(), request.textTokens()),
+            resident.calls(shared, sharedClock));
   }
 
   private static boolean areUnwanted(List<Task> tasks) {
@@ -171,6 +177,7 @@ final class Task implements Runnable, Cancellable {
   /** Completes the started task with the model's outputs. */
   void finish(List<Tensor> outputs) {
     try {
+      resident.steps().requireNumbers(inputs, outputs);
       end(
           request.classes().isEmpty()
               ? outputs
@@ -221,11 +228,11 @@ final class Task implements Runnable, Cancellable {
     } else if (failure != null) {
       fail(responses, failure);
     } else if (outputs != null) {
-      List<Integer> truncated = TruncatedTexts.in(outputs);
+      List<Integer> truncated = TruncatedRows.in(outputs);
       if (!truncated.isEmpty()) {
-        call(() -> responses.onTruncated(truncated));
+        call(() -> responses.onTruncated(truncated, resident.steps().tokenLimit()));
       }
-      List<Tensor> wanted = Tensors.select(TruncatedTexts.without(outputs), request.outputs());
+      List<Tensor> wanted = Tensors.select(TruncatedRows.without(outputs), request.outputs());
       if (clock != null) {
         Times times = clock.read();
         call(() -> responses.onTimed(times));

@@ -95,6 +95,10 @@ public final class TopClasses {
     for (int row = 0; row < rows && kept > 0; row++) {
       for (int index : highest(numbers, row * width, width, kept)) {
         Number value = numbers.get(row * width + index);
+        // NaN sorts above all numbers.
+        if (Double.isNaN(value.doubleValue())) {
+          throw InferenceException.notANumber(row, Double.NaN);
+        }
         String score =
             numbers.areFloats()
                 ? String.format(Locale.ROOT, "%f", value.doubleValue())

@@ -87,6 +87,10 @@ final class WarmUp {
       List<Tensor> inputs = resident.steps().checkInputs(example.inputs());
       outputs = resident.run(inputs, List.of(), StopSignal.never());
     } catch (InferenceException e) {
+      if (e.detail() == InferenceException.Detail.TIED_NEIGHBOURS && example.outputs().isEmpty()) {
+        // The check of a push loads a model before it knows which of its test rows are tied.
+        return;
+      }
       throw e.code() == Code.OUT_OF_MEMORY || e.code() == Code.LOCAL_FAULT
           ? e
           : new InferenceException(Code.UNLOADABLE, failure + e.getMessage(), e);
@@ -212,8 +216,9 @@ final class WarmUp {
         throw e;
       }
       String why = String.valueOf(e.getMessage());
-      // A model with categories is right to refuse zeros and empty texts.
-      if (e.detail() != InferenceException.Detail.UNKNOWN_CATEGORY) {
+      // A model may be right to refuse zeros, silence and empty texts.
+      if (e.detail() != InferenceException.Detail.UNKNOWN_CATEGORY
+          && e.detail() != InferenceException.Detail.NOT_A_NUMBER) {
         throw unloadable(resident.manifest(), sizes, why, e);
       }
     }

@@ -82,7 +82,7 @@ public final class Recording {
     AudioFormat floats =
         new AudioFormat(
             AudioFormat.Encoding.PCM_FLOAT, rate, Float.SIZE, 1, Float.BYTES, rate, false);
-    return mono(ByteBuffer.wrap(data), Math.min(bytes / Float.BYTES, maxSeconds * rate), floats);
+    return mono(ByteBuffer.wrap(data), bytes / Float.BYTES, floats);
   }
 
   private static float[] readPlain(ByteBuffer file, int rate, int maxSeconds) {

@@ -7,6 +7,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Lets a request name an output after the method of scikit-learn, as MLServer's clients do. */
 public final class MethodOutputs {
@@ -21,7 +22,15 @@ public final class MethodOutputs {
           "features",
           "transform");
 
+  /** The first output of a predicting model of tables, from a push, skl2onnx or onnxmltools. */
+  private static final Pattern PREDICTION =
+      Pattern.compile("(output_)*(label|prediction)|variable");
+
   private MethodOutputs() {}
+
+  public static boolean isPrediction(String output) {
+    return PREDICTION.matcher(output).matches();
+  }
 
   /** Returns the outputs under both of their names. */
   public static List<TensorSpec> declare(List<TensorSpec> outputs) {

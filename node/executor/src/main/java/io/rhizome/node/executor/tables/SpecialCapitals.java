@@ -23,14 +23,20 @@ final class SpecialCapitals {
 
   private SpecialCapitals() {}
 
+  /** Counts the two capitals in UTF-8. */
+  static int count(ByteBuffer utf8) {
+    ByteBuffer bytes = utf8.slice().order(ByteOrder.LITTLE_ENDIAN);
+    int found = 0;
+    for (int i = 0; i < bytes.limit() - 1; i++) {
+      found += bytes.getChar(i) == 0xb0c4 || bytes.getChar(i) == 0xa3ce ? 1 : 0;
+    }
+    return found;
+  }
+
   /** Returns a checked tensor of texts with these capitals lowered. */
   static Tensor lower(Tensor texts) throws InferenceException {
     ByteBuffer rest = texts.data().slice().order(ByteOrder.LITTLE_ENDIAN);
-    int found = 0;
-    for (int i = 0; i < rest.limit() - 1; i++) {
-      // The two letters in UTF-8.
-      found += rest.getChar(i) == 0xb0c4 || rest.getChar(i) == 0xa3ce ? 1 : 0;
-    }
+    int found = count(rest);
     if (found == 0) {
       return texts;
     }

@@ -14,6 +14,7 @@ import io.rhizome.store.TensorSpec;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /** Converts a tensor of scores to a tensor of top classes. Immutable. */
 public final class Classifier {
@@ -69,6 +70,11 @@ public final class Classifier {
    * MODEL_FAILED} if one is NaN.
    */
   public Tensor classify(Tensor scores) throws InferenceException {
+    return classify(scores, row -> row);
+  }
+
+  /** Does the same for a part of a request. {@code rowInRequest} maps the rows of the scores. */
+  Tensor classify(Tensor scores, IntUnaryOperator rowInRequest) throws InferenceException {
     int rows = Math.toIntExact(scores.shape().get(0));
     int classes = Math.toIntExact(scores.shape().get(1));
     FloatBuffer elements = FloatTensors.elements(scores);
@@ -79,7 +85,7 @@ public final class Classifier {
         throw new InferenceException(
             Code.MODEL_FAILED,
             "output '%s' has NaN for item %d, so no class is the likeliest; look at the values of the input, or ask for that output only"
-                .formatted(scores.name(), row));
+                .formatted(scores.name(), rowInRequest.applyAsInt(row)));
       }
       likeliest.addAll(names);
     }

@@ -3,6 +3,7 @@ package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.image.ImageSize;
 import java.util.List;
 
@@ -10,9 +11,13 @@ import java.util.List;
 record DetectedObject(
     String label, double score, double left, double top, double right, double bottom) {
   /** Writes an element of {@value TaskOutputs#DETECTIONS}, with boxes cut to the image. */
-  static String toJson(List<DetectedObject> objects, ImageSize size) {
+  static String toJson(List<DetectedObject> objects, ImageSize size, int row)
+      throws InferenceException {
     ArrayNode list = JsonNodeFactory.instance.arrayNode();
     for (DetectedObject object : objects) {
+      if (Double.isNaN(object.left + object.top + object.right + object.bottom)) {
+        throw InferenceException.notANumber(row, Double.NaN);
+      }
       list.addObject()
           .put("label", object.label)
           .put("score", Math.round(1e6 * object.score) / 1e6)

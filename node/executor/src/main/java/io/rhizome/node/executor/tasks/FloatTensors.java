@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.SmallFloat;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
@@ -56,6 +57,20 @@ final class FloatTensors {
     float[] values = new float[length];
     elements.get(row * length, values);
     return values;
+  }
+
+  /**
+   * Fails if a score is NaN or infinitely high. Any comparison would pass over it, and so find
+   * nothing.
+   *
+   * @param row the row of the request that the scores belong to
+   */
+  static void requireScores(float[] scores, int row) throws InferenceException {
+    for (float score : scores) {
+      if (!(score < Float.POSITIVE_INFINITY)) {
+        throw InferenceException.notANumber(row, score);
+      }
+    }
   }
 
   /** The index of the highest of the first {@code count} values; the lowest of equal ones. */

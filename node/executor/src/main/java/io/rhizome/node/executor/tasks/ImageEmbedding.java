@@ -77,7 +77,7 @@ final class ImageEmbedding implements ModelTask {
     return images.run(
         inputs,
         model,
-        (sizes, outputs) -> List.of(firstVectors(outputs.get(output), sizes.size())));
+        (first, sizes, outputs) -> List.of(firstVectors(outputs.get(output), sizes.size())));
   }
 
   private static Tensor firstVectors(Tensor output, int count) {

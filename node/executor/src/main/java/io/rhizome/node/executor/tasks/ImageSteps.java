@@ -93,13 +93,16 @@ public final class ImageSteps implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return run(inputs, model, (sizes, outputs) -> outputs);
+    return run(inputs, model, (first, sizes, outputs) -> outputs);
   }
 
-  /** Converts the model's outputs, given the original image sizes. */
+  /**
+   * Converts the model's outputs, given the first image's row in the request, and the original
+   * sizes.
+   */
   @FunctionalInterface
   interface Answer<T> {
-    T of(List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
+    T of(int first, List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
   }
 
   /** Decodes the images, runs the model and converts its outputs, in parts if that is allowed. */
@@ -144,7 +147,7 @@ public final class ImageSteps implements ModelTask {
               ? FloatTensors.halve(images.elements())
               : images.elements();
       Tensor pixels = new Tensor(input.name(), input.datatype(), images.shape(), elements);
-      return answer.of(images.sizes(), model.run(List.of(pixels)));
+      return answer.of(first, images.sizes(), model.run(List.of(pixels)));
     } catch (ImageException e) {
       String message = "input '" + encoded.name() + "': " + e.getMessage();
       throw new InferenceException(Ffmpeg.codeOf(e), e.detail(), message, e);

@@ -19,6 +19,12 @@ public interface ModelTask extends AutoCloseable {
    */
   List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException;
 
+  /** Does the same for a request with options. A task ignores those that do not concern it. */
+  default List<Tensor> run(List<Tensor> inputs, TaskOptions options, ModelCalls model)
+      throws InferenceException {
+    return run(inputs, model);
+  }
+
   /**
    * Returns the cost of a row, which bounds the memory and time of one model call.
    *

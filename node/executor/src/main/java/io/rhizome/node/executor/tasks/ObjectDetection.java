@@ -68,10 +68,12 @@ final class ObjectDetection implements ModelTask {
     return images.run(
         inputs,
         model,
-        (sizes, outputs) -> List.of(answer(sizes, outputs.get(scores), outputs.get(boxes))));
+        (first, sizes, outputs) ->
+            List.of(answer(first, sizes, outputs.get(scores), outputs.get(boxes))));
   }
 
-  private Tensor answer(List<ImageSize> sizes, Tensor scores, Tensor boxes) {
+  private Tensor answer(int first, List<ImageSize> sizes, Tensor scores, Tensor boxes)
+      throws InferenceException {
     int proposals = Math.toIntExact(scores.shape().get(1));
     int classes = Math.toIntExact(scores.shape().get(2));
     FloatBuffer rows = FloatTensors.elements(scores);
@@ -81,14 +83,15 @@ final class ObjectDetection implements ModelTask {
       List<DetectedObject> detections = new ArrayList<>();
       for (int i = 0; i < proposals; i++) {
         int row = image * proposals + i;
-        DetectedObject detection =
-            likeliest(FloatTensors.row(rows, row, classes), FloatTensors.row(coordinates, row, 4));
+        float[] logits = FloatTensors.row(rows, row, classes);
+        FloatTensors.requireScores(logits, first + image);
+        DetectedObject detection = likeliest(logits, FloatTensors.row(coordinates, row, 4));
         if (detection.score() >= MIN_SCORE) {
           detections.add(detection);
         }
       }
       detections.sort(Comparator.comparingDouble((DetectedObject detection) -> -detection.score()));
-      answers.add(DetectedObject.toJson(detections, sizes.get(image)));
+      answers.add(DetectedObject.toJson(detections, sizes.get(image), first + image));
     }
     return ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) sizes.size()), answers);
   }

@@ -112,6 +112,9 @@ final class QuestionAnswering implements ModelTask {
         (rows, outputs) -> findPassages(rows, outputs, found));
     for (int i = 0; i < found.length; i++) {
       int text = windows.get(i).element();
+      if (Double.isNaN(found[i].score())) {
+        throw InferenceException.notANumber(text, Double.NaN);
+      }
       if (found[i].score() > best.get(text).score()) {
         best.set(text, found[i]);
       }
@@ -179,6 +182,9 @@ final class QuestionAnswering implements ModelTask {
   private static Passage best(String text, Tokens tokens, float[] starts, float[] ends) {
     double[] first = probabilities(tokens, starts);
     double[] last = probabilities(tokens, ends);
+    if (Double.isNaN(first[0] + last[0])) {
+      return new Passage("", Double.NaN);
+    }
     int start = 0;
     int end = 0;
     double score = 0;

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Embeds texts as sentence-transformers does: puts the default prompt before each, pools the token
@@ -41,6 +42,9 @@ final class SentenceEmbedding implements ModelTask {
 
   private final TextTokenizer tokenizer;
   private final Recipe recipe;
+
+  /** Null if the ONNX file gives only normalised vectors. */
+  private final @Nullable Recipe rawRecipe;
 
   /** The number of tokens at the beginning of each text that are not pooled. */
   private final int skippedTokens;
@@ -81,6 +85,27 @@ final class SentenceEmbedding implements ModelTask {
           sentence.model().size("truncate_dim", Integer.MAX_VALUE));
     }
 
+    /**
+     * Returns the recipe without the module Normalize; null if the model's outputs lack the means.
+     */
+    @Nullable Recipe raw(TaskFiles files, List<TensorSpec> outputs) throws IOException {
+      if (!normalised || !poolings.isEmpty()) {
+        return new Recipe(prompt, skipsPrompt, output, poolings, false, dimensions);
+      }
+      try {
+        requirePooling(files, SentenceSettings.of(files));
+        return new Recipe(
+            prompt,
+            skipsPrompt,
+            tokenOutput(outputs),
+            Pooling.of(files.settings(Pooling.FILE)),
+            false,
+            dimensions);
+      } catch (IllegalArgumentException modulesAreInsideTheFile) {
+        return null;
+      }
+    }
+
     /** Returns the size of an embedding, given that of the output's vectors; -1 stands for any. */
     long size(long vector) {
       return vector == -1 ? -1 : Math.min(dimensions, vector * Math.max(1, poolings.size()));
@@ -89,6 +114,7 @@ final class SentenceEmbedding implements ModelTask {
 
   SentenceEmbedding(TaskFiles files, Manifest manifest) throws IOException {
     this.recipe = Recipe.of(files, manifest.outputs());
+    this.rawRecipe = recipe.raw(files, manifest.outputs());
     this.tokenizer = TextTokenizer.load(files, manifest.inputs());
     this.skippedTokens = recipe.skipsPrompt() ? promptTokens(tokenizer.encode(recipe.prompt())) : 0;
   }
@@ -153,14 +179,41 @@ final class SentenceEmbedding implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return tokenizer.run(
-        recipe.prompt(),
-        inputs.get(0),
-        model,
-        (rows, outputs) -> embeddings(outputs.get(recipe.output()), rows));
+    return embed(recipe, TaskOutputs.EMBEDDING, inputs.get(0), model);
   }
 
-  private Tensor embeddings(Tensor vectors, List<TextParts.Row> batch) {
+  @Override
+  public List<Tensor> run(List<Tensor> inputs, TaskOptions options, ModelCalls model)
+      throws InferenceException {
+    if (!options.outputs().contains(TaskOutputs.RAW_EMBEDDING)) {
+      return run(inputs, model);
+    }
+    if (options.outputs().size() > 1) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "output '%s' comes only alone; ask for others in another request"
+              .formatted(TaskOutputs.RAW_EMBEDDING));
+    }
+    if (rawRecipe == null) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "the model's ONNX file gives only vectors of length 1; send \"normalize\": true, or ask for the output '%s'"
+              .formatted(TaskOutputs.EMBEDDING));
+    }
+    return embed(rawRecipe, TaskOutputs.RAW_EMBEDDING, inputs.get(0), model);
+  }
+
+  private List<Tensor> embed(Recipe recipe, String name, Tensor texts, ModelCalls model)
+      throws InferenceException {
+    return tokenizer.run(
+        recipe.prompt(),
+        texts,
+        model,
+        (rows, outputs) ->
+            FloatTensors.ofRows(name, embeddings(recipe, outputs.get(recipe.output()), rows)));
+  }
+
+  private List<float[]> embeddings(Recipe recipe, Tensor vectors, List<TextParts.Row> batch) {
     List<Long> shape = vectors.shape();
     int size = Math.toIntExact(shape.get(shape.size() - 1));
     int rows = recipe.poolings().isEmpty() ? 1 : Math.toIntExact(shape.get(1));
@@ -168,7 +221,7 @@ final class SentenceEmbedding implements ModelTask {
     List<float[]> embeddings = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
       FloatBuffer tokens = elements.slice(i * rows * size, rows * size);
-      double[] pooled = pool(tokens, batch.get(i).tokens().count(), size);
+      double[] pooled = pool(recipe, tokens, batch.get(i).tokens().count(), size);
       // The library normalises before it shortens.
       double length = recipe.normalised() ? length(pooled) : 1;
       float[] embedding = new float[(int) recipe.size(size)];
@@ -177,11 +230,11 @@ final class SentenceEmbedding implements ModelTask {
       }
       embeddings.add(embedding);
     }
-    return FloatTensors.ofRows(TaskOutputs.EMBEDDING, embeddings);
+    return embeddings;
   }
 
   /** Pools the first {@code count} vectors. The rest are padding. */
-  private double[] pool(FloatBuffer vectors, int count, int size) {
+  private double[] pool(Recipe recipe, FloatBuffer vectors, int count, int size) {
     if (recipe.poolings().isEmpty()) {
       return Pooling.FIRST.pool(vectors, 0, 1, size);
     }

@@ -136,7 +136,7 @@ final class SpeechRecognition implements ModelTask {
           texts[i] =
               samples.length < frameSamples
                   ? ""
-                  : transcribe(model.run(List.of(sound)).get(output));
+                  : transcribe(model.run(List.of(sound)).get(output), i);
         });
     return List.of(
         ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.length), List.of(texts)));
@@ -179,12 +179,14 @@ final class SpeechRecognition implements ModelTask {
     return changed;
   }
 
-  private String transcribe(Tensor logits) {
+  private String transcribe(Tensor logits, int recording) throws InferenceException {
     int classes = Math.toIntExact(logits.shape().get(2));
     FloatBuffer scores = FloatTensors.elements(logits);
     int[] best = new int[Math.toIntExact(logits.shape().get(1))];
     for (int frame = 0; frame < best.length; frame++) {
-      best[frame] = FloatTensors.highest(FloatTensors.row(scores, frame, classes), classes);
+      float[] letters = FloatTensors.row(scores, frame, classes);
+      FloatTensors.requireScores(letters, recording);
+      best[frame] = FloatTensors.highest(letters, classes);
     }
     return vocabulary.spell(best);
   }

@@ -9,6 +9,9 @@ public final class TaskOutputs {
   /** FP32 [batch, size]: the vector of each text or image. */
   public static final String EMBEDDING = "embedding";
 
+  /** The same for texts, but before the model's module Normalize. It is given only on request. */
+  public static final String RAW_EMBEDDING = "raw_embedding";
+
   /**
    * FP32 [batch]: each text's relevance to a query, its rating, or the confidence of its answer.
    */

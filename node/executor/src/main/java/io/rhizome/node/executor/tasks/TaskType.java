@@ -216,6 +216,23 @@ public enum TaskType {
     };
   }
 
+  /** Returns whether a model takes texts of a limited length, so that a longer one must be cut. */
+  public static boolean mayCutTexts(Manifest manifest) {
+    TaskSpec task = manifest.task();
+    return task != null
+        && !task.name().equals(QUESTION_ANSWERING.id)
+        && task.inputs().stream().anyMatch(input -> input.name().equals(TextTokenizer.TEXT));
+  }
+
+  /**
+   * Returns the most tokens that a model reads of a text; 0 unless {@link #mayCutTexts}. Blocks.
+   */
+  public static int tokenLimit(Manifest manifest, Path directory) throws IOException {
+    return mayCutTexts(manifest)
+        ? TokenLimit.of(TaskFiles.of(manifest, directory), manifest.inputs())
+        : 0;
+  }
+
   /**
    * Loads a manifest's task. Blocks. Throws {@link IllegalArgumentException} if the task or a file
    * is invalid.

@@ -45,7 +45,10 @@ final class TextClassification implements ModelTask {
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     classifier.requireAnswerFits(inputs.get(0));
     return tokenizer.runRows(
-        inputs, model, (rows, outputs) -> classifier.classify(outputs.get(output)));
+        inputs,
+        model,
+        (rows, outputs) ->
+            classifier.classify(outputs.get(output), row -> rows.get(row).element()));
   }
 
   @Override

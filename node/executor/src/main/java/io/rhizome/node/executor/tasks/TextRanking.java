@@ -81,10 +81,17 @@ final class TextRanking implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return run(inputs, new TaskOptions(List.of(), 0), model);
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs, TaskOptions options, ModelCalls model)
+      throws InferenceException {
     return tokenizer.runPairs(
         prompt,
         inputs.get(0),
         inputs.get(1),
+        options.textTokens() == 0 ? Integer.MAX_VALUE : options.textTokens(),
         model,
         (rows, outputs) -> FloatTensors.scores(outputs.get(output), activation));
   }

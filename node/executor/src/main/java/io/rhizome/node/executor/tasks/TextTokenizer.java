@@ -65,10 +65,11 @@ final class TextTokenizer implements AutoCloseable {
   /** A long text is decoded and counted in pieces of this many characters. */
   private static final int PIECE_CHARS = 4_096;
 
-  /**
-   * Text beyond this many characters per allowed token is skipped: it would be truncated anyway.
-   */
+  /** Bounds the characters that are tokenized for each allowed token. Further ones count as cut. */
   private static final int CHARS_PER_TOKEN = 128;
+
+  /** A model with a low limit gets as many characters as one with this limit. */
+  private static final int LEAST_READ_TOKENS = 1_024;
 
   /**
    * The width of a length bucket for batching. A batch is padded to its longest text, and saves
@@ -116,7 +117,7 @@ final class TextTokenizer implements AutoCloseable {
       throws IOException {
     this.findsOffsets = findsOffsets;
     JsonNode config = files.config().json();
-    long declared = inputs.get(0).shape().get(1);
+
     this.inputs = inputs;
     TokenizerFile file = new TokenizerFile(files);
     this.layout =
@@ -126,7 +127,7 @@ final class TextTokenizer implements AutoCloseable {
             file.givesTokenTypes());
     this.truncatesLeft = file.truncatesLeft();
     this.masksPadding = Tokens.hasMask(inputs) && !padsLeft(files, file);
-    this.limit = (int) Math.min(TokenLimit.of(files), declared == -1 ? Long.MAX_VALUE : declared);
+    this.limit = TokenLimit.of(files, inputs);
     this.heads =
         config.path("num_attention_heads").asInt(config.path("n_heads").asInt(DEFAULT_HEADS));
     this.tokenizer = file.load();
@@ -211,7 +212,7 @@ final class TextTokenizer implements AutoCloseable {
 
   /**
    * Truncates each text, runs the model in parts and joins their answers. The result has the marks
-   * of {@link TruncatedTexts}.
+   * of {@link TruncatedRows}.
    *
    * @param prompt goes before each text
    */
@@ -220,6 +221,7 @@ final class TextTokenizer implements AutoCloseable {
     return run(
         texts,
         limit,
+        Integer.MAX_VALUE,
         row -> 0,
         row -> NO_QUERY,
         (query, text) -> encode(prompt + text),
@@ -238,6 +240,7 @@ final class TextTokenizer implements AutoCloseable {
     return run(
         inputs.get(1),
         compared,
+        Integer.MAX_VALUE,
         row -> firsts.get(row).remaining(),
         row -> kept(firsts.get(row), compared),
         this::encode,
@@ -248,9 +251,16 @@ final class TextTokenizer implements AutoCloseable {
   /**
    * As {@link #run}, with each text after the prompt and the query. Truncates the longer of the two
    * first.
+   *
+   * @param textTokens the most tokens that are read of each text
    */
   List<Tensor> runPairs(
-      String prompt, Tensor query, Tensor texts, ModelCalls model, PartAnswer answer)
+      String prompt,
+      Tensor query,
+      Tensor texts,
+      int textTokens,
+      ModelCalls model,
+      PartAnswer answer)
       throws InferenceException {
     int compared = Math.max(limit, COMPARED_TOKENS);
     Portion asked = kept(ByteStrings.utf8Elements(query).get(0), compared);
@@ -260,6 +270,7 @@ final class TextTokenizer implements AutoCloseable {
     return run(
         texts,
         readTokens,
+        textTokens,
         row -> first.length(),
         row -> asked,
         (same, text) -> encode(first, text),
@@ -270,6 +281,7 @@ final class TextTokenizer implements AutoCloseable {
   private List<Tensor> run(
       Tensor texts,
       int readTokens,
+      int textTokens,
       IntUnaryOperator queryBytes,
       IntFunction<Portion> queries,
       BiFunction<String, String, Tokens> encoding,
@@ -287,10 +299,11 @@ final class TextTokenizer implements AutoCloseable {
           Portion text = kept(elements.get(i), readTokens);
           Portion query = queries.apply(i);
           Tokens tokens = encoding.apply(query.text(), text.text());
+          Tokens read = tokens.limitSecond(textTokens).truncate(limit, truncatesLeft);
           synchronized (truncated) {
-            truncated.set(i, tokens.count() > limit || !text.whole() || !query.whole());
+            truncated.set(i, read.count() < tokens.count() || !text.whole() || !query.whole());
           }
-          return new TextParts.Row(i, text, tokens.truncate(limit, truncatesLeft));
+          return new TextParts.Row(i, text, read);
         };
     TextParts.run(
         this,
@@ -308,7 +321,7 @@ final class TextTokenizer implements AutoCloseable {
             joined.add(rows.get(i).element(), 1, answers.get(i));
           }
         });
-    return TruncatedTexts.mark(joined.join().get(0), truncated, elements.size());
+    return TruncatedRows.mark(joined.join().get(0), truncated, elements.size());
   }
 
   private int estimateTokens(int bytes) {
@@ -372,12 +385,21 @@ final class TextTokenizer implements AutoCloseable {
     CharBuffer piece = CharBuffer.allocate(Math.min(PIECE_CHARS, rest.remaining()));
     StringBuilder text = new StringBuilder();
     long missing = withMargin(tokens);
-    while (rest.hasRemaining() && missing > 0 && text.length() < (long) tokens * CHARS_PER_TOKEN) {
+    String previous = "";
+    while (rest.hasRemaining() && missing > 0 && text.length() < maxChars(tokens)) {
       decoder.decode(rest, piece.clear(), true);
       String decoded = piece.flip().toString();
+      if (addsNothing(decoded, previous)) {
+        continue;
+      }
       text.append(decoded);
       if (rest.hasRemaining()) {
-        missing -= tokenizer.encode(decoded, false, false).getIds().length;
+        int count = countTokens(decoded);
+        missing -= count;
+        previous =
+            decoded.isBlank() && count <= 1 && countTokens(decoded + decoded) == count
+                ? decoded
+                : "";
       }
     }
     return new Portion(text.toString(), 0, !rest.hasRemaining());
@@ -388,14 +410,14 @@ final class TextTokenizer implements AutoCloseable {
     int end = utf8.remaining();
     int from = end;
     long missing = withMargin(tokens);
-    while (from > 0 && missing > 0 && end - from < (long) tokens * CHARS_PER_TOKEN) {
+    while (from > 0 && missing > 0 && end - from < maxChars(tokens)) {
       int to = from;
       from = Math.max(0, to - PIECE_CHARS);
       while (!beginsCodePoint(utf8.get(from))) {
         from--;
       }
       if (from > 0) {
-        missing -= tokenizer.encode(decode(utf8, from, to), false, false).getIds().length;
+        missing -= countTokens(decode(utf8, from, to));
       }
     }
     int start = 0;
@@ -403,6 +425,26 @@ final class TextTokenizer implements AutoCloseable {
       start += beginsCodePoint(utf8.get(i)) ? 1 : 0;
     }
     return new Portion(decode(utf8, from, end), start, from == 0);
+  }
+
+  /**
+   * Returns whether a piece only lengthens a run of white space that the tokenizer collapses.
+   *
+   * @param blank the piece before it if that is such white space, else empty
+   */
+  private boolean addsNothing(String piece, String blank) {
+    return !findsOffsets
+        && !blank.isEmpty()
+        && piece.isBlank()
+        && (piece.equals(blank) || countTokens(blank + piece) == countTokens(blank));
+  }
+
+  private int countTokens(String piece) {
+    return tokenizer.encode(piece, false, false).getIds().length;
+  }
+
+  private static long maxChars(int tokens) {
+    return (long) Math.max(tokens, LEAST_READ_TOKENS) * CHARS_PER_TOKEN;
   }
 
   private static long withMargin(int tokens) {

@@ -75,19 +75,21 @@ final class TokenClassification implements ModelTask {
         "", inputs.get(0), model, (rows, outputs) -> answer(rows, outputs.get(output)));
   }
 
-  private Tensor answer(List<TextParts.Row> rows, Tensor logits) {
+  private Tensor answer(List<TextParts.Row> rows, Tensor logits) throws InferenceException {
     int length = Math.toIntExact(logits.shape().get(1));
     FloatBuffer elements = FloatTensors.elements(logits);
     List<String> answers = new ArrayList<>();
     for (int i = 0; i < rows.size(); i++) {
       int first = i * length;
-      answers.add(json(rows.get(i).text(), entities(rows.get(i).tokens(), elements, first)));
+      answers.add(json(rows.get(i).text(), entities(rows.get(i), elements, first)));
     }
     return ByteStrings.ofTexts(TaskOutputs.ENTITIES, List.of((long) rows.size()), answers);
   }
 
   /** Finds the entities of a text whose scores begin at that row. */
-  private List<Entity> entities(Tokens tokens, FloatBuffer elements, int firstRow) {
+  private List<Entity> entities(TextParts.Row text, FloatBuffer elements, int firstRow)
+      throws InferenceException {
+    Tokens tokens = text.tokens();
     List<Entity> entities = new ArrayList<>();
     Entity open = null;
     for (int i = 0; i < tokens.count(); i++) {
@@ -102,6 +104,7 @@ final class TokenClassification implements ModelTask {
         continue;
       }
       float[] scores = FloatTensors.row(elements, firstRow + i, labels.size());
+      FloatTensors.requireScores(scores, text.element());
       int best = FloatTensors.highest(scores, scores.length);
       String label = labels.get(best);
       String name = label.replaceFirst("^[BI]-", "");

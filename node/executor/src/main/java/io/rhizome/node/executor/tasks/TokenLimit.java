@@ -2,7 +2,9 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -16,6 +18,12 @@ final class TokenLimit {
       Pattern.compile("roberta|camembert|mpnet|longformer|data2vec-?text|\\b(ibert|luke|xmod|esm)");
 
   private TokenLimit() {}
+
+  /** Returns the limit of a model that may declare the length of its inputs. */
+  static int of(TaskFiles files, List<TensorSpec> inputs) throws IOException {
+    long declared = inputs.get(0).shape().get(1);
+    return (int) Math.min(of(files), declared == -1 ? Long.MAX_VALUE : declared);
+  }
 
   /** Returns the limit, including special tokens. */
   static int of(TaskFiles files) throws IOException {

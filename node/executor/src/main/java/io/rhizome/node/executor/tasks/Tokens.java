@@ -68,6 +68,14 @@ record Tokens(List<Token> all) {
     return new Tokens(kept);
   }
 
+  /** Drops the tokens of a pair's second text beyond the first {@code most}. */
+  Tokens limitSecond(int most) {
+    int[] left = {most};
+    return count() <= most
+        ? this
+        : new Tokens(all.stream().filter(token -> token.text() != 1 || left[0]-- > 0).toList());
+  }
+
   /**
    * Splits the last text into windows. Each window also contains all other tokens. A window is
    * built when it is read.

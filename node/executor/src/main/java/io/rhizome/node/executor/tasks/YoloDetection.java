@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToDoubleFunction;
@@ -96,24 +97,27 @@ final class YoloDetection implements ModelTask {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
     images.requireFewEnough(files);
     String[] answers = new String[files.size()];
+    BitSet truncated = new BitSet();
+    ImageSteps.Answer<String> detections =
+        (row, sizes, outputs) -> {
+          List<Box> boxes = boxes(outputs.get(0), row);
+          synchronized (truncated) {
+            truncated.set(row, boxes.size() > MAX_OBJECTS);
+          }
+          return answer(sizes.get(0), boxes.subList(0, Math.min(MAX_OBJECTS, boxes.size())), row);
+        };
     model.runParts(
-        answers.length,
-        i ->
-            answers[i] =
-                images.run(
-                    List.of(files.get(i)),
-                    i,
-                    model,
-                    (sizes, outputs) -> answer(sizes.get(0), outputs.get(0))));
-    return List.of(
-        ByteStrings.ofTexts(
-            TaskOutputs.DETECTIONS, List.of((long) files.size()), List.of(answers)));
+        answers.length, i -> answers[i] = images.run(List.of(files.get(i)), i, model, detections));
+    return TruncatedRows.mark(
+        ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) files.size()), List.of(answers)),
+        truncated,
+        files.size());
   }
 
-  private String answer(ImageSize size, Tensor output) throws InferenceException {
+  private String answer(ImageSize size, List<Box> boxes, int row) throws InferenceException {
     Letterbox frame = export.box();
     List<DetectedObject> objects = new ArrayList<>();
-    for (Box box : boxes(output)) {
+    for (Box box : boxes) {
       objects.add(
           new DetectedObject(
               export.names().get(box.label),
@@ -123,26 +127,31 @@ final class YoloDetection implements ModelTask {
               frame.shareOfWidth(box.right, size),
               frame.shareOfHeight(box.bottom, size)));
     }
-    return DetectedObject.toJson(objects, size);
+    return DetectedObject.toJson(objects, size, row);
   }
 
-  private List<Box> boxes(Tensor output) throws InferenceException {
+  /** Returns the objects, the best first. If there are too many, at least one more is returned. */
+  private List<Box> boxes(Tensor output, int row) throws InferenceException {
     List<Long> shape = output.shape();
     IntToDoubleFunction values = FloatTensors.reader(output);
     if (shape.get(2) == OBJECT_VALUES) {
-      return readObjects(values, Math.toIntExact(shape.get(1)));
+      return readObjects(values, Math.toIntExact(shape.get(1)), row);
     }
     if (shape.get(1) == BOX_VALUES + export.names().size()) {
-      return suppressOverlaps(readProposals(output, Math.toIntExact(shape.get(2))));
+      return suppressOverlaps(readProposals(output, Math.toIntExact(shape.get(2)), row));
     }
     throw new InferenceException(Code.MODEL_FAILED, misfit(shape, export.names().size()));
   }
 
-  private List<Box> readObjects(IntToDoubleFunction values, int count) throws InferenceException {
+  private List<Box> readObjects(IntToDoubleFunction values, int count, int row)
+      throws InferenceException {
     List<Box> boxes = new ArrayList<>();
     for (int at = 0; at < count * OBJECT_VALUES; at += OBJECT_VALUES) {
       double score = values.applyAsDouble(at + 4);
       double label = values.applyAsDouble(at + 5);
+      if (!(score < Double.POSITIVE_INFINITY)) {
+        throw InferenceException.notANumber(row, score);
+      }
       if (score > MIN_SCORE) {
         if (label != Math.rint(label) || label < 0 || label >= export.names().size()) {
           throw new InferenceException(
@@ -160,11 +169,11 @@ final class YoloDetection implements ModelTask {
                 values.applyAsDouble(at + 3)));
       }
     }
-    return boxes.stream().sorted(BEST_FIRST).limit(MAX_OBJECTS).toList();
+    return boxes.stream().sorted(BEST_FIRST).toList();
   }
 
   /** Returns the proposals whose best class has a high enough score, the best first. */
-  private List<Box> readProposals(Tensor output, int count) {
+  private List<Box> readProposals(Tensor output, int count, int row) throws InferenceException {
     float[] scores = new float[count];
     float[] bestScores = new float[count];
     int[] bestLabels = new int[count];
@@ -172,6 +181,7 @@ final class YoloDetection implements ModelTask {
     // The scores of one class lie side by side, so this order reads the memory from start to end.
     for (int label = 0; label < export.names().size(); label++) {
       FloatTensors.readRow(output, BOX_VALUES + label, scores);
+      FloatTensors.requireScores(scores, row);
       keepBetter(label, scores, bestLabels, bestScores);
     }
     IntToDoubleFunction values = FloatTensors.reader(output);
@@ -203,7 +213,7 @@ final class YoloDetection implements ModelTask {
   private static List<Box> suppressOverlaps(List<Box> bestFirst) {
     List<Box> kept = new ArrayList<>();
     for (Box box : bestFirst) {
-      if (kept.size() < MAX_OBJECTS
+      if (kept.size() <= MAX_OBJECTS
           && kept.stream().noneMatch(k -> k.label == box.label && k.overlap(box) > MAX_OVERLAP)) {
         kept.add(box);
       }

@@ -193,8 +193,8 @@ class TextSettingsTest {
     List<Tensor> outputs =
         embed(embedder(TOKENS, HIDDEN).with(file, json), "cat cat", "cat cat dog", "");
 
-    assertThat(TruncatedTexts.in(outputs)).containsExactly(1);
-    assertThat(TruncatedTexts.without(outputs)).hasSize(1);
+    assertThat(TruncatedRows.in(outputs)).containsExactly(1);
+    assertThat(TruncatedRows.without(outputs)).hasSize(1);
   }
 
   @Test
@@ -216,7 +216,7 @@ class TextSettingsTest {
 
       assertThat(ByteStrings.texts(outputs.get(0)).get(0))
           .contains("\"text\":\"dog\",\"start\":20004,\"end\":20007");
-      assertThat(TruncatedTexts.in(outputs)).containsExactly(0);
+      assertThat(TruncatedRows.in(outputs)).containsExactly(0);
     }
   }
 
@@ -238,7 +238,7 @@ class TextSettingsTest {
                 "start_logits:FP32[-1,-1] end_logits:FP32[-1,-1]",
                 "{'architectures':['BertForQuestionAnswering']}")
             .push();
-    Tensor question = texts("question", " ".repeat(60_000) + "where");
+    Tensor question = texts("question", " ".repeat(200_000) + "where");
 
     assertThatThrownBy(() -> score(task, new float[0], question, texts("text", "cat")))
         .hasMessageContainingAll("input 'question'", "send a shorter one");

@@ -4,6 +4,7 @@ package io.rhizome.node.features.admin;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.models.FileVerification;
 import io.rhizome.node.core.models.Models;
+import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.features.transfer.ManifestMessages;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -15,9 +16,13 @@ import io.rhizome.v1.VerifiedFile;
 import io.rhizome.v1.VerifyModelsResponse;
 import java.io.IOException;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Converts the contents of the model store to API messages. */
 final class StoreReports {
+  private static final Logger log = LoggerFactory.getLogger(StoreReports.class);
+
   private StoreReports() {}
 
   /** Describes a stored model. Blocks on disk IO. */
@@ -36,6 +41,14 @@ final class StoreReports {
                     .orElse(Residency.State.STORED)
                     .name());
     models.device(manifest).ifPresent(device -> shown.setDevice(device.toString()));
+    if (TaskType.mayCutTexts(manifest.manifest())) {
+      try {
+        shown.setTokenLimit(
+            TaskType.tokenLimit(manifest.manifest(), models.verifiedFiles(manifest)));
+      } catch (IOException | IllegalArgumentException e) {
+        log.debug("model {} is shown without its limit: {}", id, e.toString());
+      }
+    }
     for (Manifest.File file : manifest.manifest().files()) {
       int chunks = models.exports().chunkCount(file);
       shown.addFiles(message(file).toBuilder().setChunks(chunks));

@@ -3,16 +3,12 @@ package io.rhizome.node.features.transfer;
 
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.executor.tables.TableSchema;
+import io.rhizome.node.executor.tables.OldConversion;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -23,23 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the models of tables that release 0.5 converted. They round numbers to 32 bits, and answer
- * rows that their originals refuse. Thread-safe.
+ * Finds the models of tables that release 0.5 converted. See {@link OldConversion}. Thread-safe.
  */
 final class OutdatedConversions {
   private static final Logger log = LoggerFactory.getLogger(OutdatedConversions.class);
-
-  /** The start of such an ONNX file: IR version 8, and the name of its producer. */
-  private static final byte[] START = "\010\010\022\007rhizome".getBytes(StandardCharsets.US_ASCII);
-
-  private static final Pattern FIRST_OUTPUT =
-      Pattern.compile("(output_)*(label|prediction|features)");
 
   /** Finds the directory of a model's files. Blocks. */
   interface Directories {
@@ -62,7 +50,7 @@ final class OutdatedConversions {
   synchronized List<Problem> problems(List<SignedManifest> stored, Predicate<Manifest> isLoaded) {
     List<SignedManifest> suspects =
         stored.stream()
-            .filter(model -> isSuspect(model.manifest()))
+            .filter(model -> OldConversion.isSuspect(model.manifest()))
             .filter(
                 model ->
                     isLoaded.test(model.manifest())
@@ -93,20 +81,14 @@ final class OutdatedConversions {
         .toList();
   }
 
-  private static boolean isSuspect(Manifest model) {
-    return FIRST_OUTPUT.matcher(model.outputs().get(0).name()).matches()
-        && model.files().stream().anyMatch(file -> file.name().equals("model.onnx"))
-        && !TableSchema.isIn(model);
-  }
-
   private static boolean replaces(Manifest other, Manifest model) {
     return other.name().equals(model.name()) && other.version() > model.version();
   }
 
   /** Returns empty if the file cannot be read now. */
   private Optional<Boolean> wasConverted(SignedManifest model) {
-    try (InputStream file = Files.newInputStream(directories.of(model).resolve("model.onnx"))) {
-      return Optional.of(Arrays.equals(file.readNBytes(START.length), START));
+    try {
+      return Optional.of(OldConversion.isIn(model.manifest(), directories.of(model)));
     } catch (IOException e) {
       log.debug("cannot tell whether release 0.5 converted {}: {}", model, e.toString());
       return Optional.empty();
@@ -117,7 +99,7 @@ final class OutdatedConversions {
     return ProblemKind.CONVERSION_OUTDATED.of(
         model.name(),
         "",
-        "release 0.5 converted model %s version %d, so it may answer otherwise than its original for long numbers, missing values and some capitals"
+        "release 0.5 converted model %s version %d, so it refuses rows with long numbers, missing values and some capitals"
             .formatted(model.name(), model.version()),
         "once all nodes are upgraded, convert its file again: `rhizome model push FILE --name %s --trust-code`; then move its requests to the new version, and unload this one"
             .formatted(model.name()));

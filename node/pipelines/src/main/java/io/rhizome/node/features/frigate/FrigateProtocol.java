@@ -72,11 +72,7 @@ final class FrigateProtocol {
       BufferedImage frame = FrigateFrame.decode(header, request.get(1));
       return detector
           .detect(JpegEncoder.encode(frame))
-          .thenApply(
-              result ->
-                  List.of(
-                      utf8(result.writeModelsTo(tableHeader()).toString()),
-                      table(result.findings(), frame.getWidth(), frame.getHeight())))
+          .thenApply(result -> answer(result, frame))
           .exceptionally(this::failed);
     } catch (IOException | MalformedException | RuntimeException e) {
       return CompletableFuture.completedFuture(failed(e));
@@ -94,6 +90,17 @@ final class FrigateProtocol {
     } catch (IOException e) {
       throw new MalformedException(expected, e);
     }
+  }
+
+  private List<byte[]> answer(StepResult result, BufferedImage frame) {
+    ObjectNode header = result.writeModelsTo(tableHeader());
+    long known =
+        result.findings().stream().filter(one -> labels.numberOf(one.label()).isPresent()).count();
+    if (known > ROWS || result.truncated()) {
+      header.put("truncated", true);
+    }
+    return List.of(
+        utf8(header.toString()), table(result.findings(), frame.getWidth(), frame.getHeight()));
   }
 
   /** Sorts by score, because Frigate stops reading at the first low one. */

@@ -41,6 +41,7 @@ final class FrigateProtocolTest {
                       StepResult.Escalated.NONE,
                       "",
                       0,
+                      false,
                       List.of("yolo:2"),
                       ModelInferResponse.getDefaultInstance())),
           LabelMap.COCO,

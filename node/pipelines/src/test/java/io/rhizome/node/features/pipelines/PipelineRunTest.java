@@ -48,6 +48,7 @@ class PipelineRunTest {
           StepResult.Escalated.NONE,
           "",
           0,
+          false,
           List.of("m:1"),
           ModelInferResponse.getDefaultInstance());
 

@@ -48,6 +48,7 @@ class ResultPublisherTest {
             StepResult.Escalated.NONE,
             "",
             0,
+            false,
             List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
     List<Sighting> alerts = new ArrayList<>();
@@ -82,6 +83,7 @@ class ResultPublisherTest {
             StepResult.Escalated.NONE,
             "",
             0,
+            false,
             List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
 

@@ -6,6 +6,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.PromptSize;
 import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.request.api.openai.AnswerMeter;
 import io.rhizome.node.request.serving.InboundStream;
@@ -48,6 +49,7 @@ final class AccountedStream implements StreamReply {
   /** A stored response was charged when it was made, unless that happened in the background. */
   private final boolean namesStoredResponse;
 
+  private boolean countsCuts = true;
   private String servedBy = "";
 
   AccountedStream(
@@ -70,8 +72,18 @@ final class AccountedStream implements StreamReply {
     this.meter = usesTokens ? new AnswerMeter(promptBytes, parts.runtime().nanos()) : null;
   }
 
+  /** Leaves the counting of cut texts to {@link TruncationGuard}, and returns this stream. */
+  AccountedStream ofTask() {
+    countsCuts = false;
+    return this;
+  }
+
   @Override
   public void onHead(int status, Map<String, String> headers) {
+    String cut = headers.get(Truncation.HEADER);
+    if (cut != null && countsCuts) {
+      parts.serving().counters().addTruncated(request.model(), Truncation.parse(cut).size());
+    }
     // A shared answer names several nodes, whose combinations would be too many labels.
     servedBy = headers.getOrDefault(SERVED_BY, "").split(",", 2)[0];
     if (status >= FIRST_ERROR_STATUS) {

@@ -101,7 +101,8 @@ final class StreamIngress {
           run.start(
               trial,
               sampled,
-              new AccountedStream(parts, inbound, true, request.handOver(), trial, reply)));
+              new AccountedStream(parts, inbound, true, request.handOver(), trial, reply)
+                  .ofTask()));
     }
   }
 }

@@ -10,6 +10,7 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -115,16 +116,11 @@ final class TaskRun implements Reply, StreamHandle {
       TaskRun run = new TaskRun(parts, task, inbound.timers(), reply);
       try {
         RefusedException.reserveOrThrow(run.hold, task.keptBytes());
+        Reply compared =
+            ShadowRun.around(
+                sampled.around(run, inbound.request(), inbound.message()), parts, trial, inbound);
         run.running.set(
-            parts
-                .serving()
-                .serve(
-                    inbound,
-                    ShadowRun.around(
-                        sampled.around(run, inbound.request(), inbound.message()),
-                        parts,
-                        trial,
-                        inbound)));
+            parts.serving().serve(inbound, TruncationGuard.around(compared, parts, inbound)));
       } catch (RefusedException e) {
         run.fail(e.error());
       }
@@ -164,6 +160,7 @@ final class TaskRun implements Reply, StreamHandle {
       headers.put(RequestTiming.HEADER, timing.header());
       headers.put(StreamReply.SERVED_BY, servedBy);
       AnsweringModel.of(tensors).forEachHeader(headers::put);
+      Truncation.addHeader(tensors, headers::put);
       Runnable begin = () -> context.execute(() -> begin(body, bytes, headers));
       // On the client's loop, the head and a short body leave with one wake-up and one system call.
       if (parts.threads().loops().isCurrentThread()) {

@@ -218,10 +218,9 @@ final class TensorIngress {
   private void sendAsItIs() {
     InboundRequest inbound = request.inbound(message, body.frame());
     Reply client = sampled.around(new PermittedReply(reply, request.handOver()), inbound);
+    Reply compared = ShadowRun.around(client, parts, inbound.others().trial(), inbound);
     request.call.set(
-        parts
-            .serving()
-            .serve(inbound, ShadowRun.around(client, parts, inbound.others().trial(), inbound)));
+        parts.serving().serve(inbound, TruncationGuard.around(compared, parts, inbound)));
   }
 
   /** Converts the request for an attached server of the Open Inference Protocol. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.core.resources.Places;
 import io.rhizome.node.core.resources.RouterSpec;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
@@ -68,7 +69,8 @@ record Route(
                 ? 1 + spec.path("retries").path("attempts").asInt()
                 : Integer.MAX_VALUE,
             spec.path("continueStreams").asBoolean(true),
-            spec.path("shareRequests").asBoolean(true)));
+            spec.path("shareRequests").asBoolean(true),
+            name.startsWith(Truncation.ROUTE_PREFIX)));
   }
 
   /** Creates a substitute for an unparsable route, which rejects all matching requests. */

@@ -59,6 +59,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private final Listener end;
   private final Ticket<AdmissionDriver.Run> ticket;
   private List<Integer> truncated = List.of();
+  private int tokenLimit;
   private @Nullable InputStream response;
   private @Nullable Cancellable running;
   private boolean cancelled;
@@ -84,7 +85,8 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             inbound.deadlineNanos(),
             decoded.classes(),
             new Requester(
-                inbound.request().priority().level(), inbound.request().client().tenant()));
+                inbound.request().priority().level(), inbound.request().client().tenant()),
+            decoded.textTokens());
     this.path = path;
     this.timing = timing;
     this.end = end;
@@ -230,8 +232,9 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   }
 
   @Override
-  public void onTruncated(List<Integer> texts) {
-    truncated = texts;
+  public void onTruncated(List<Integer> rows, int limit) {
+    truncated = rows;
+    tokenLimit = limit;
   }
 
   @Override
@@ -244,7 +247,13 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     timing.ran();
     ModelInferResponse answer =
         InferenceCodec.encode(
-            model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path);
+            model,
+            decoded.id(),
+            outputs,
+            truncated,
+            tokenLimit,
+            node.view().nameOf(node.self()),
+            path);
     if (isPart() && node.executor().hasIndependentRows(inference.model())) {
       answer = InferRows.confirm(answer);
     }

@@ -483,6 +483,11 @@ public final class Serving {
     return applyLimits(request, limits(request)).repeatable();
   }
 
+  /** Returns whether a route permits cutting the texts of such a request. */
+  public boolean mayTruncate(Request request) {
+    return limits(request).mayTruncate();
+  }
+
   /** Returns whether the routes let another engine continue the stream of such a request. */
   public boolean mayContinue(Request request) {
     return limits(request).maxContinuations() > 0;

@@ -73,7 +73,7 @@ final class Meters {
         "Times that a peer was left out because attempts there failed",
         RequestCounters::ejections);
     registry.getPrometheusRegistry().register(new RequestDurationMetric(sources.counters()));
-    registry.getPrometheusRegistry().register(new TokenMetrics(sources.counters().tokens()));
+    registry.getPrometheusRegistry().register(new TokenMetrics(sources.counters()));
   }
 
   private void requests(ToLongFunction<RequestCounters> value, String outcome) {

@@ -7,15 +7,15 @@ import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSna
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.rhizome.node.request.serving.stats.TokenCounters;
+import io.rhizome.node.request.serving.stats.RequestCounters;
 
-/** The use of language models by model, tenant and node, read when scraped. */
+/** The use of language models by model, tenant and node, and the cut texts, read when scraped. */
 final class TokenMetrics implements MultiCollector {
   private static final double NANOS = 1e9;
 
-  private final TokenCounters counters;
+  private final RequestCounters counters;
 
-  TokenMetrics(TokenCounters counters) {
+  TokenMetrics(RequestCounters counters) {
     this.counters = counters;
   }
 
@@ -34,6 +34,7 @@ final class TokenMetrics implements MultiCollector {
             .name("rhizome_first_token_seconds")
             .help("Time from each request to the first token of its answer");
     counters
+        .tokens()
         .uses()
         .forEach(
             (user, use) -> {
@@ -44,7 +45,16 @@ final class TokenMetrics implements MultiCollector {
               seconds.dataPoint(count(labels, use.outputNanos() / NANOS));
               first.dataPoint(RequestDurationMetric.point(labels, use.firstToken()));
             });
-    return MetricSnapshots.of(tokens.build(), seconds.build(), first.build());
+    CounterSnapshot.Builder truncated =
+        CounterSnapshot.builder()
+            .name("rhizome_truncated_inputs")
+            .help("Texts of this node's clients that were too long for their model, and were cut");
+    counters
+        .truncated()
+        .forEach(
+            (model, texts) ->
+                truncated.dataPoint(count(Labels.of("model", model), texts.doubleValue())));
+    return MetricSnapshots.of(tokens.build(), seconds.build(), first.build(), truncated.build());
   }
 
   private static CounterDataPointSnapshot count(Labels labels, double value) {

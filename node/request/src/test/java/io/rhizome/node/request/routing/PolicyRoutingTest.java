@@ -201,9 +201,9 @@ final class PolicyRoutingTest {
     policy.put("Route", "s", "{\"models\":\"*\",\"retries\":{\"attempts\":0},\"timeout\":\"5s\"}");
 
     assertThat(routing.limits(request("pay-x", "")))
-        .isEqualTo(new RouteLimits(false, 2_000_000_000L, 1, true, true));
+        .isEqualTo(new RouteLimits(false, 2_000_000_000L, 1, true, true, false));
     assertThat(routing.limits(request("digits", "")))
-        .isEqualTo(new RouteLimits(true, 5_000_000_000L, 1, true, true));
+        .isEqualTo(new RouteLimits(true, 5_000_000_000L, 1, true, true, false));
   }
 
   @Test

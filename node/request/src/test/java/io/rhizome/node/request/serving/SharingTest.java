@@ -113,6 +113,7 @@ class SharingTest {
             asked.id(),
             asked.inputs(),
             cut < 0 ? List.of() : List.of(cut),
+            cut < 0 ? 0 : 16,
             mesh.view.nameOf(part.to()),
             "");
     mesh.passTime(Duration.ofMillis(20));
@@ -136,6 +137,7 @@ class SharingTest {
     assertThat(answer.getOutputs(0).getShapeList()).containsExactly(40L);
     assertThat(answer.getRawOutputContents(0)).isEqualTo(request(TEXTS).getRawInputContents(0));
     assertThat(Truncation.of(answer)).containsExactly(33);
+    assertThat(Truncation.tokenLimit(answer)).isEqualTo(16);
     assertThat(answer.getParametersOrThrow(InferenceCodec.SERVED_BY).getStringParam())
         .isIn("a,b", "b,a");
     assertThat(mesh.sent)
@@ -215,7 +217,7 @@ class SharingTest {
     long rowBytes = RequestLimits.MAX_JOINED_BYTES / TEXTS.size() + 1;
     Tensor row =
         new Tensor("y", Datatype.UINT8, List.of(1L, rowBytes), ByteBuffer.allocate((int) rowBytes));
-    ModelInferResponse part = InferenceCodec.encode(model, "", List.of(row), List.of(), "a", "");
+    ModelInferResponse part = InferenceCodec.encode(model, "", List.of(row), List.of(), 0, "a", "");
 
     mesh.sent.get(0).result().onAnswer(RawMessages.stream(part.toByteArray()), null);
 
@@ -234,11 +236,11 @@ class SharingTest {
 
   @Test
   void aRouteCanKeepARequestWhole() {
-    mesh.routing.limits = new RouteLimits(true, Long.MAX_VALUE, 3, true, false);
+    mesh.routing.limits = new RouteLimits(true, Long.MAX_VALUE, 3, true, false, false);
     send(TEXTS);
-    mesh.routing.limits = new RouteLimits(false, Long.MAX_VALUE, 3, true, true);
+    mesh.routing.limits = new RouteLimits(false, Long.MAX_VALUE, 3, true, true, false);
     send(TEXTS);
-    mesh.routing.limits = new RouteLimits(true, Long.MAX_VALUE, 1, true, true);
+    mesh.routing.limits = new RouteLimits(true, Long.MAX_VALUE, 1, true, true, false);
     send(TEXTS);
 
     assertThat(mesh.sent).hasSize(3);

@@ -114,9 +114,12 @@ class StreamRecoveryTest {
 
   @Test
   void routesLimitTheContinuations() {
-    assertThat(new RouteLimits(true, 1, 2, true, true).maxContinuations()).isEqualTo(1);
-    assertThat(new RouteLimits(false, 1, 8, true, true).maxContinuations()).isZero();
-    assertThat(RouteLimits.NONE.and(new RouteLimits(true, 1, 8, false, true)).maxContinuations())
+    assertThat(new RouteLimits(true, 1, 2, true, true, false).maxContinuations()).isEqualTo(1);
+    assertThat(new RouteLimits(false, 1, 8, true, true, false).maxContinuations()).isZero();
+    assertThat(
+            RouteLimits.NONE
+                .and(new RouteLimits(true, 1, 8, false, true, false))
+                .maxContinuations())
         .isZero();
   }
 }

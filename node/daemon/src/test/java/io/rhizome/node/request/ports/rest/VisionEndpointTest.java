@@ -58,6 +58,12 @@ class VisionEndpointTest {
     JsonNode answer = RestFixture.json(post("/v1/vision/custom/eye", "image", crowd));
 
     assertThat(answer.path("predictions")).hasSize(20);
+    assertThat(answer.path("truncated").asBoolean()).isTrue();
+
+    JsonNode all =
+        RestFixture.json(post("/v1/vision/custom/eye", "image", crowd, "min_confidence", "0.4"));
+    assertThat(all.path("predictions")).hasSize(21);
+    assertThat(all.has("truncated")).isFalse();
   }
 
   @Test

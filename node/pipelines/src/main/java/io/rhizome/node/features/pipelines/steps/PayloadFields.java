@@ -17,7 +17,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,7 +97,12 @@ public final class PayloadFields {
               TensorRows.toTensor(
                   inputs.get(i), inputs.size() == 1 ? fields : List.of(fields.get(i))));
     }
-    return request.toString().getBytes(StandardCharsets.UTF_8);
+    try {
+      // This writer escapes half a character, so that the request's reader refuses it.
+      return JSON.writeValueAsBytes(request);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Returns those of the named fields that a payload has. Empty if it has none, or is not JSON. */

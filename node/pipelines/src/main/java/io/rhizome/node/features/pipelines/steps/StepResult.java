@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
  * @param outputs the other outputs of the steps on the whole input; must not be modified
  * @param escalationError the reason why a first answer stands; empty unless {@code FAILED}
  * @param skippedBoxes the boxes on which a step did not run, because there were too many
+ * @param truncated true if a step cut a text, or a list of detections
  * @param models the {@linkplain AnsweringModel#toString models} that answered, each once
  * @param first the response of the first step, after its escalation
  */
@@ -28,6 +29,7 @@ public record StepResult(
     Escalated escalated,
     String escalationError,
     int skippedBoxes,
+    boolean truncated,
     List<String> models,
     ModelInferResponse first) {
 
@@ -64,6 +66,9 @@ public record StepResult(
     }
     if (skippedBoxes > 0) {
       json.put("skippedBoxes", skippedBoxes);
+    }
+    if (truncated) {
+      json.put("truncated", true);
     }
     return writeModelsTo(json);
   }

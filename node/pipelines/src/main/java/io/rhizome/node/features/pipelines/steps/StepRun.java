@@ -11,6 +11,7 @@ import io.rhizome.node.core.resources.PipelineSpec.Escalation;
 import io.rhizome.node.core.resources.PipelineSpec.Step;
 import io.rhizome.node.features.pipelines.steps.StepResult.Escalated;
 import io.rhizome.node.protocol.AnsweringModel;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
@@ -55,6 +56,7 @@ public final class StepRun {
   private Escalated escalated = Escalated.NONE;
   private String escalationError = "";
   private int skippedBoxes;
+  private boolean truncated;
 
   private StepRun(List<Step> steps, StepInput input, Calls calls) {
     this.steps = steps;
@@ -84,7 +86,15 @@ public final class StepRun {
   private StepResult result(boolean kept) {
     List<Finding> left = kept ? List.copyOf(findings) : List.of();
     return new StepResult(
-        kept, left, outputs, escalated, escalationError, skippedBoxes, List.copyOf(models), first);
+        kept,
+        left,
+        outputs,
+        escalated,
+        escalationError,
+        skippedBoxes,
+        truncated,
+        List.copyOf(models),
+        first);
   }
 
   private CompletableFuture<Boolean> runOnWhole(Step step, boolean isFirst) {
@@ -174,6 +184,7 @@ public final class StepRun {
                   models.add(AnsweringModel.of(response).toString());
                 }
                 skippedBoxes = Math.max(skippedBoxes, answer.called().path("skippedBoxes").asInt());
+                truncated |= !Truncation.of(response).isEmpty() || answer.called().has("truncated");
                 if (answer.called().has("escalation")) {
                   markEscalated(answer.called().path("escalationError").asText());
                 }

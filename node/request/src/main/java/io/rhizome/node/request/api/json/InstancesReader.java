@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
@@ -38,6 +39,7 @@ public final class InstancesReader {
   /** The position of each named column in the only input. */
   private final Map<String, Integer> columns;
 
+  private final ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
   private long rows;
 
   private InstancesReader(
@@ -109,6 +111,20 @@ public final class InstancesReader {
 
   private void readField(String name, JsonParser json)
       throws IOException, MalformedException, RefusedException {
+    if (name.equals(Truncation.PERMISSION) && json.currentToken().isBoolean()) {
+      Truncation.permit(request, json.getBooleanValue());
+    } else if (name.equals("parameters") && json.currentToken() == JsonToken.START_OBJECT) {
+      JsonObjects.fields(
+          name,
+          json,
+          parameter -> {
+            if (parameter.equals(Truncation.PERMISSION) && json.currentToken().isBoolean()) {
+              Truncation.permit(request, json.getBooleanValue());
+            }
+            json.skipChildren();
+          });
+      return;
+    }
     if (!(name.equals("instances") || name.equals("inputs"))
         || json.currentToken() != JsonToken.START_ARRAY) {
       json.skipChildren();
@@ -215,7 +231,6 @@ public final class InstancesReader {
     if (rows == 0) {
       throw new MalformedException("instances is missing or empty; expected a list of rows");
     }
-    ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
     for (TensorMetadata input : model.getInputsList()) {
       RawTensor tensor = Objects.requireNonNull(inputs.get(input.getName()));
       List<Long> shape = tensor.endRows();

@@ -11,6 +11,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.Surrogates;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -184,7 +185,7 @@ final class RawTensor {
           throw wrong(json, "a string");
         }
         String text = json.getText();
-        if (hasUnpairedSurrogate(text)) {
+        if (Surrogates.hasUnpaired(text)) {
           throw wrong(json, "a text of whole characters (a \\u escape lacks its second half)");
         }
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
@@ -286,19 +287,6 @@ final class RawTensor {
       throw wrong(json, "a number from -%s to %s, NaN or an infinity".formatted(largest, largest));
     }
     return value;
-  }
-
-  /** Returns whether the text has an unpaired surrogate, which UTF-8 cannot encode. */
-  private static boolean hasUnpairedSurrogate(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (Character.isSurrogate(text.charAt(i))) {
-        if (Character.charCount(text.codePointAt(i)) == 1) {
-          return true;
-        }
-        i++;
-      }
-    }
-    return false;
   }
 
   private MalformedException wrong(JsonParser json, String expected) throws IOException {

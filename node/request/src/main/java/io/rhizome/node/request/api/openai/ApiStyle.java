@@ -3,6 +3,7 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -98,7 +99,11 @@ public enum ApiStyle {
 
   /** The body of an error response. */
   public byte[] errorBody(ServingError error) {
-    return error(error.message(), error.code()).toString().getBytes(StandardCharsets.UTF_8);
+    ObjectNode body = error(error.message(), error.code());
+    if (this == OPENAI && error.has(Reason.CONTEXT_EXCEEDED)) {
+      body.withObjectProperty("error").put("code", "context_length_exceeded");
+    }
+    return body.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /** The headers of an error response, by lower-case name. */

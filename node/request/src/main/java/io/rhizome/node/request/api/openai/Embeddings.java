@@ -30,7 +30,11 @@ final class Embeddings implements TaskRequest {
   /** The wanted size of vectors; 0 for the model's own. */
   private int dimensions;
 
-  private boolean mayTruncate = true;
+  /**
+   * Whether vectors are wanted as the model pools them, as TEI's {@code "normalize": false} asks.
+   */
+  private boolean raw;
+
   private long tokens;
 
   private Embeddings(TaskRoute route) {
@@ -49,11 +53,14 @@ final class Embeddings implements TaskRequest {
     boolean single = route == TaskRoute.OLLAMA_EMBEDDINGS;
     String input = single ? "prompt" : "input";
     InputTexts texts = new InputTexts(input);
+    if (route == TaskRoute.OLLAMA_EMBED) {
+      Truncation.permit(request, true);
+    }
     TaskFields.read(
         body,
         (field, json) -> {
           if (!field.equals(input)) {
-            embeddings.readOption(field, json);
+            embeddings.readOption(field, json, request);
           } else if (single || json.currentToken() != JsonToken.START_ARRAY) {
             texts.add(json);
           } else {
@@ -64,8 +71,11 @@ final class Embeddings implements TaskRequest {
     if (single && texts.texts().size() > 1) {
       throw new MalformedException("field 'prompt' must be given once");
     }
-    embeddings.tokens =
-        model.getInputs(0).getName().equals("image") ? texts.texts().size() : texts.tokens();
+    boolean ofImages = model.getInputs(0).getName().equals("image");
+    if (embeddings.raw && !ofImages) {
+      request.addOutputsBuilder().setName(TaskOutputs.RAW_EMBEDDING);
+    }
+    embeddings.tokens = ofImages ? texts.texts().size() : texts.tokens();
     return embeddings;
   }
 
@@ -84,13 +94,19 @@ final class Embeddings implements TaskRequest {
     }
   }
 
-  private void readOption(String field, JsonParser json) throws IOException, MalformedException {
+  private void readOption(String field, JsonParser json, ModelInferRequest.Builder request)
+      throws IOException, MalformedException {
     if (field.equals("model")) {
       model = json.getText();
     } else if (field.equals("dimensions")) {
       dimensions = TaskFields.positive(field, json);
-    } else if (field.equals("truncate") && route == TaskRoute.OLLAMA_EMBED) {
-      mayTruncate = TaskFields.flag(field, json);
+    } else if (field.equals(Truncation.PERMISSION)) {
+      Truncation.permit(request, TaskFields.flag(field, json));
+    } else if (field.equals("truncate_prompt_tokens") && TaskFields.word(json).equals("-1")) {
+      // This is how clients of vLLM ask for a cut at the model's limit.
+      Truncation.permit(request, true);
+    } else if (field.equals("normalize") && route == TaskRoute.EMBEDDINGS) {
+      raw = !TaskFields.flag(field, json);
     } else if (field.equals("encoding_format") && route == TaskRoute.EMBEDDINGS) {
       String format = TaskFields.word(json);
       base64 = format.equals("base64");
@@ -121,13 +137,8 @@ final class Embeddings implements TaskRequest {
           "field 'dimensions' is %d, but the model's vectors have %d; ask for no more, or leave it out"
               .formatted(dimensions, size));
     }
-    SortedSet<Integer> truncated = Truncation.of(response);
-    if (!mayTruncate && !truncated.isEmpty()) {
-      throw new MalformedException(
-          "text %d of field 'input' exceeds the model's context length; shorten it, or leave out 'truncate'"
-              .formatted(truncated.first()));
-    }
-    return new Vectors(vectors, size, truncated);
+    TaskFields.requireFinite(vectors, output.getShape(0));
+    return new Vectors(vectors, size, Truncation.of(response));
   }
 
   /** Writes one vector in each step. */
@@ -184,7 +195,7 @@ final class Embeddings implements TaskRequest {
           .order(ByteOrder.LITTLE_ENDIAN)
           .asFloatBuffer()
           .get(vector);
-      if (vector.length < size || route == TaskRoute.OLLAMA_EMBED) {
+      if ((vector.length < size && !raw) || route == TaskRoute.OLLAMA_EMBED) {
         double square = 0;
         for (float value : vector) {
           square += (double) value * value;

@@ -12,6 +12,7 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,10 @@ import java.util.List;
 final class InputTexts {
   private static final int CHARACTERS_PER_TOKEN = 4;
 
-  /** Models cut longer texts, and the rest must not be charged. Few read more than this. */
+  /**
+   * Models read only the start of a long text, and the rest must not be charged. Few read more than
+   * this.
+   */
   private static final int MAX_TOKENS_OF_TEXT = 8_192;
 
   private final String field;
@@ -43,8 +47,14 @@ final class InputTexts {
     }
     // A string of the text would be one more copy of it.
     ByteString.Output utf8 = ByteString.newOutput();
-    try (Writer writer = new OutputStreamWriter(utf8, StandardCharsets.UTF_8)) {
+    // An encoder of its own reports half a character. The writer's would put a question mark there.
+    try (Writer writer = new OutputStreamWriter(utf8, StandardCharsets.UTF_8.newEncoder())) {
       tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + json.getText(writer) / CHARACTERS_PER_TOKEN);
+    } catch (CharacterCodingException e) {
+      throw new MalformedException(
+          "text %d of field '%s' has half a character (an unpaired surrogate); remove it, and split texts only between whole characters"
+              .formatted(texts.size(), field),
+          e);
     }
     texts.add(utf8.toByteString());
   }

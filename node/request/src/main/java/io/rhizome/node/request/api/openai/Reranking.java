@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -53,6 +54,8 @@ final class Reranking implements TaskRequest {
   static Reranking read(byte[] body, ModelMetadataResponse model, ModelInferRequest.Builder request)
       throws MalformedException {
     Reranking ranking = new Reranking();
+    // Cohere and Jina cut long documents by default.
+    Truncation.permit(request, true);
     InputTexts query = new InputTexts(QUERY);
     InputTexts documents = new InputTexts(DOCUMENTS);
     TaskFields.read(
@@ -67,6 +70,14 @@ final class Reranking implements TaskRequest {
             }
             case "top_n" -> ranking.topN = TaskFields.positive(field, json);
             case "return_documents" -> ranking.returnsDocuments = TaskFields.flag(field, json);
+            case Truncation.PERMISSION, "truncation" ->
+                Truncation.permit(request, TaskFields.flag(field, json));
+            case Truncation.TEXT_TOKENS ->
+                request.putParameters(
+                    field,
+                    InferParameter.newBuilder()
+                        .setInt64Param(TaskFields.positive(field, json))
+                        .build());
             case "rank_fields" -> requireTextField(json);
             default -> json.skipChildren();
           }
@@ -131,6 +142,7 @@ final class Reranking implements TaskRequest {
         || response.getRawOutputContents(0).size() != count * Float.BYTES) {
       throw new IOException("it has no score for each document");
     }
+    TaskFields.requireFinite(response.getRawOutputContents(0), count);
     return new Results(
         response
             .getRawOutputContents(0)

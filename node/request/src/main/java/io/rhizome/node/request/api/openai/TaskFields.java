@@ -3,12 +3,16 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.ByteString;
 import io.rhizome.node.core.engines.JsonRequestBody;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 
-/** Reads the JSON fields of a {@link TaskRequest}. */
+/** Reads the JSON fields of a {@link TaskRequest}, and checks the numbers of its answer. */
 final class TaskFields {
   private static final int MAX_SHOWN_CHARACTERS = 100;
 
@@ -36,6 +40,15 @@ final class TaskFields {
       if (json.nextToken() != JsonToken.VALUE_NULL) {
         visitor.visit(field, json);
       }
+    }
+  }
+
+  /** Fails if a row of FP32 holds NaN or an infinity, which a holder of release 0.6 passes on. */
+  static void requireFinite(ByteString floats, long rows) throws IOException {
+    try {
+      new TensorNumbers(Datatype.FP32, floats.asReadOnlyByteBuffer()).requireFinite(rows);
+    } catch (InferenceException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 

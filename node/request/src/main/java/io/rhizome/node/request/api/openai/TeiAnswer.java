@@ -83,7 +83,10 @@ public final class TeiAnswer {
   }
 
   private void readEmbedding(JsonToken token, JsonStreamContext place) throws IOException {
-    if (token.isNumeric() && "embedding".equals(place.getParent().getCurrentName())) {
+    if (token.isScalarValue()
+        && place.inArray()
+        && "embedding".equals(place.getParent().getCurrentName())) {
+      requireNumber(token, place.getParent());
       if (size == MAX_DIMENSIONS) {
         throw new IOException("a vector has more than " + MAX_DIMENSIONS + " numbers");
       }
@@ -95,6 +98,15 @@ public final class TeiAnswer {
       throw new IOException("its vectors are not in the order of the texts");
     } else if (token == JsonToken.END_OBJECT && place.getNestingDepth() < ENTRY_DEPTH) {
       writeVector();
+    }
+  }
+
+  /** An engine writes NaN as null or as a string. */
+  private static void requireNumber(JsonToken token, JsonStreamContext entry) throws IOException {
+    if (!token.isNumeric()) {
+      throw new IOException(
+          "entry %d has a value that is not a number"
+              .formatted(entry.getParent().getCurrentIndex()));
     }
   }
 
@@ -120,7 +132,8 @@ public final class TeiAnswer {
       out.writeEndObject();
     } else if (token.isNumeric() && "index".equals(field)) {
       out.writeNumberField("index", in.getIntValue());
-    } else if (token.isNumeric() && "relevance_score".equals(field)) {
+    } else if (token.isScalarValue() && "relevance_score".equals(field)) {
+      requireNumber(token, place);
       out.writeNumberField("score", (float) score.applyAsDouble(in.getDoubleValue()));
     } else if (token == JsonToken.VALUE_STRING && "text".equals(field)) {
       out.writeStringField("text", in.getText());

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,7 @@ public final class TeiRequest {
   private final Map<String, ByteString> values = new TreeMap<>();
 
   private boolean normalizes = true;
+  private boolean truncates = true;
   private boolean rawScores;
   private String unsupported = "";
 
@@ -75,6 +77,8 @@ public final class TeiRequest {
     int start = (int) json.currentTokenLocation().getByteOffset();
     if (field.equals("normalize")) {
       normalizes = TaskFields.flag(field, json);
+    } else if (field.equals(Truncation.PERMISSION)) {
+      truncates = TaskFields.flag(field, json);
     } else if (field.equals("raw_scores")) {
       rawScores = TaskFields.flag(field, json);
     } else if (field.equals("prompt_name")
@@ -110,7 +114,9 @@ public final class TeiRequest {
           body.concat(ByteString.copyFromUtf8(",\"" + field.getKey() + "\":"))
               .concat(field.getValue());
     }
-    return body.concat(ByteString.copyFromUtf8("}")).toByteArray();
+    String options =
+        ",\"truncate\":" + truncates + (embeds && !normalizes ? ",\"normalize\":false}" : "}");
+    return body.concat(ByteString.copyFromUtf8(options)).toByteArray();
   }
 
   /**

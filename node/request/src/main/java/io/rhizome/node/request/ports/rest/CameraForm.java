@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param image the image, as a view of the body; null if the form has none
  * @param key the field {@code api_key}; empty if the form has none
+ * @param mayBeOfFrigate true if it has no {@code min_confidence}, which Frigate never sends
  */
-record CameraForm(@Nullable ByteBuffer image, String key, double minConfidence) {
+record CameraForm(
+    @Nullable ByteBuffer image, String key, double minConfidence, boolean mayBeOfFrigate) {
   /** Recorders send three or four fields. */
   private static final int MAX_PARTS = 64;
 
@@ -41,7 +43,8 @@ record CameraForm(@Nullable ByteBuffer image, String key, double minConfidence) 
     return new CameraForm(
         image == null ? null : ByteBuffer.wrap(body, image.start(), image.length()),
         key == null ? "" : text(form, KEY, key),
-        confidence == null ? USUAL_CONFIDENCE : number(text(form, CONFIDENCE, confidence)));
+        confidence == null ? USUAL_CONFIDENCE : number(text(form, CONFIDENCE, confidence)),
+        confidence == null);
   }
 
   /** Returns the key in the first bytes of a form that still arrives; empty if there is none. */

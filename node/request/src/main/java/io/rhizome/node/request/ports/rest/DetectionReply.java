@@ -13,6 +13,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -29,7 +30,7 @@ final class DetectionReply implements Reply {
   private static final int MAX_ANSWER_BYTES = 256 << 10;
 
   /** Frigate has room for this many, and its detector ends if it gets more. */
-  private static final int MAX_PREDICTIONS = 20;
+  private static final int FRIGATE_PREDICTIONS = 20;
 
   private static final ServingError NO_DETECTOR =
       new ServingError(
@@ -41,14 +42,16 @@ final class DetectionReply implements Reply {
 
   private final PortTimer timer;
   private volatile double minConfidence;
+  private volatile int maxPredictions = Integer.MAX_VALUE;
 
   DetectionReply(PortTimer timer) {
     this.timer = timer;
   }
 
-  /** Sets the lowest score of the detections to report. */
-  void keepAbove(double confidence) {
-    minConfidence = confidence;
+  /** Chooses the detections to report. */
+  void selectFor(CameraForm form) {
+    minConfidence = form.minConfidence();
+    maxPredictions = form.mayBeOfFrigate() ? FRIGATE_PREDICTIONS : Integer.MAX_VALUE;
   }
 
   @Override
@@ -65,7 +68,11 @@ final class DetectionReply implements Reply {
                 .contentType(MediaType.JSON)
                 .add(RequestTiming.HEADER, timer.header(timing));
         AnsweringModel.of(message).forEachHeader(head::add);
-        response.complete(HttpResponse.of(head.build(), HttpData.ofUtf8(predictions(detections))));
+        ObjectNode found = predictions(detections, !Truncation.of(message).isEmpty());
+        if (found.has("truncated")) {
+          head.add(Truncation.HEADER, "0");
+        }
+        response.complete(HttpResponse.of(head.build(), HttpData.ofUtf8(found.toString())));
       } else {
         fail(NO_DETECTOR);
       }
@@ -84,15 +91,17 @@ final class DetectionReply implements Reply {
     return JSON.readTree(answer.getRawOutputContents(0).substring(Integer.BYTES).newInput());
   }
 
-  private String predictions(JsonNode detections) {
+  private ObjectNode predictions(JsonNode detections, boolean truncated) {
     ObjectNode found = JSON.createObjectNode().put("success", true);
     ArrayNode predictions = found.putArray("predictions");
     for (JsonNode detection : detections) {
       JsonNode box = detection.path("box");
-      // Detections are sorted by their score.
-      if (predictions.size() < MAX_PREDICTIONS
-          && box.isObject()
-          && detection.path("score").asDouble() >= minConfidence) {
+      if (box.isObject() && detection.path("score").asDouble() >= minConfidence) {
+        // Detections are sorted by their score.
+        if (predictions.size() == maxPredictions) {
+          truncated = true;
+          break;
+        }
         predictions
             .addObject()
             .put("label", detection.path("label").asText())
@@ -103,7 +112,10 @@ final class DetectionReply implements Reply {
             .put("y_max", box.path("ymax").asInt());
       }
     }
-    return found.put("duration", 0).toString();
+    if (truncated) {
+      found.put("truncated", true);
+    }
+    return found.put("duration", 0);
   }
 
   @Override

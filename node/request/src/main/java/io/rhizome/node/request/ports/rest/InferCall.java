@@ -19,6 +19,7 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferResponseWriter;
@@ -203,6 +204,7 @@ final class InferCall implements Reply {
   private ResponseHeadersBuilder head(ModelInferResponse message, long jsonBytes) {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.OK);
     AnsweringModel.of(message).forEachHeader(head::add);
+    Truncation.addHeader(message, head::add);
     head.add(HttpHeaderNames.SERVER_TIMING, timer.header(served));
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
     return jsonBytes < 0

@@ -24,6 +24,7 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
@@ -86,6 +87,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** Null unless the request is one of TEI, and its body is still needed. */
   private volatile @Nullable TeiCall tei;
 
+  /** The status of a text that is too long. TEI has its own. */
+  private volatile HttpStatus tooLongStatus = HttpStatus.BAD_REQUEST;
+
+  private volatile boolean isTooLong;
   private @Nullable TeiAnswer teiAnswer;
   private StreamHandle call = StreamHandle.NONE;
   private boolean ended;
@@ -132,6 +137,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** Makes this a call of TEI's API. Must come before {@link #received}. */
   void translate(TeiCall request) {
     tei = request;
+    tooLongStatus = HttpStatus.UNPROCESSABLE_ENTITY;
     route = ApiRoute.of(TeiRequest.EMBED);
     context.execute(
         () -> {
@@ -342,6 +348,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void fail(ServingError error) {
+    isTooLong = error.has(Reason.CONTEXT_EXCEEDED);
     ErrorResponse response = error.response();
     if (response == null) {
       context.execute(() -> relay.fail(endpoint.withAdvice(error, ctx, model)));
@@ -354,7 +361,8 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void begin(int status, Map<String, String> answerHeaders) {
-    ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.valueOf(status));
+    ResponseHeadersBuilder head =
+        ResponseHeaders.builder(isTooLong ? tooLongStatus : HttpStatus.valueOf(status));
     answerHeaders.forEach(head::add);
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
     writer.writeHead(head.build());

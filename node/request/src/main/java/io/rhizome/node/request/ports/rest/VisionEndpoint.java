@@ -124,7 +124,7 @@ final class VisionEndpoint implements HttpService {
         if (overloaded != null) {
           throw new RefusedException(overloaded);
         }
-        reply.keepAbove(form.minConfidence());
+        reply.selectFor(form);
         IngressBody.Name name =
             new IngressBody.Name(ctx.pathParams().getOrDefault("model", MODEL), 0);
         call.set(

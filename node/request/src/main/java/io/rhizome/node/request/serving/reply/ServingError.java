@@ -75,7 +75,7 @@ public record ServingError(
         switch (failure.detail()) {
           case LONG_INPUT -> Set.of(Reason.INPUT_TOO_LONG);
           case NO_IMAGE -> Set.of(Reason.NOT_AN_IMAGE);
-          case NONE, UNKNOWN_CATEGORY -> Set.of();
+          case NONE, UNKNOWN_CATEGORY, TIED_NEIGHBOURS, NOT_A_NUMBER -> Set.of();
         };
     return new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage()))
         .because(reasons);

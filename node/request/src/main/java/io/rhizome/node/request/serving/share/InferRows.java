@@ -199,7 +199,8 @@ public final class InferRows implements Rows {
     requireWithin(
         whole.getRawOutputContentsList().stream().mapToLong(ByteString::size).sum(),
         RequestLimits.MAX_JOINED_BYTES);
-    Truncation.mark(whole, truncated);
+    Truncation.mark(
+        whole, truncated, parts.stream().mapToLong(Truncation::tokenLimit).max().orElse(0));
     String names =
         RowsAnswer.joinNames(
             parts.stream()

@@ -46,6 +46,8 @@ public final class RequestCounters {
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
 
+  private final ConcurrentMap<String, LongAdder> truncated = new ConcurrentHashMap<>();
+
   private volatile @Nullable ObjDoubleConsumer<Request> startObserver;
 
   /** Identifies a model version by name and version counter. */
@@ -119,6 +121,17 @@ public final class RequestCounters {
   /** The times that a client's stream broke off after it had begun, with that outcome. */
   public long brokenStreams(Continuation.Outcome outcome) {
     return brokenStreams.sum(outcome);
+  }
+
+  /** Counts the texts of a client that were cut, with permission, for a model that exists. */
+  public void addTruncated(String model, int texts) {
+    boolean hasRoom = truncated.size() < MAX_MODELS || truncated.containsKey(model);
+    truncated.computeIfAbsent(hasRoom ? model : OTHERS.model(), any -> new LongAdder()).add(texts);
+  }
+
+  /** The texts that were cut, by model. The map is a copy; the counters are live. */
+  public SortedMap<String, LongAdder> truncated() {
+    return new TreeMap<>(truncated);
   }
 
   public void addRetry() {

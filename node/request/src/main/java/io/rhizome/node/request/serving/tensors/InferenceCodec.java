@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.tensors;
 
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.executor.Tensor;
@@ -46,9 +47,14 @@ public final class InferenceCodec {
    * A parsed request.
    *
    * @param classes the number of top classes that replace an output, by its name
+   * @param textTokens the most tokens that a ranker reads of each text; 0 for as many as fit
    */
   public record Decoded(
-      String id, List<Tensor> inputs, List<String> outputs, Map<String, Integer> classes) {}
+      String id,
+      List<Tensor> inputs,
+      List<String> outputs,
+      Map<String, Integer> classes,
+      int textTokens) {}
 
   /**
    * Parses a request without copying raw contents. The executor checks the tensors against the
@@ -89,7 +95,12 @@ public final class InferenceCodec {
         classes.put(output.getName(), count);
       }
     }
-    return new Decoded(request.getId(), inputs, outputs, classes);
+    long textTokens =
+        request
+            .getParametersOrDefault(Truncation.TEXT_TOKENS, InferParameter.getDefaultInstance())
+            .getInt64Param();
+    return new Decoded(
+        request.getId(), inputs, outputs, classes, Ints.saturatedCast(Math.max(0, textTokens)));
   }
 
   /** Reads the parameter of Triton's classification extension; 0 asks for the output as it is. */
@@ -119,6 +130,7 @@ public final class InferenceCodec {
       String id,
       List<Tensor> outputs,
       List<Integer> truncated,
+      int tokenLimit,
       String servedBy,
       String path) {
     ModelInferResponse.Builder response =
@@ -135,7 +147,7 @@ public final class InferenceCodec {
       ByteString data = UnsafeByteOperations.unsafeWrap(output.data());
       response.addRawOutputContents(data);
     }
-    Truncation.mark(response, truncated);
+    Truncation.mark(response, truncated, tokenLimit);
     return withOrigin(response, servedBy, path).build();
   }
 

@@ -12,25 +12,28 @@ import io.rhizome.node.request.serving.reply.Continuation;
  *     cap
  * @param continueStreams false if a stream that breaks off must end with an error
  * @param shareRequests false if a large request must run at one holder
+ * @param mayTruncate true if a route permits cutting texts that are too long for their model
  */
 public record RouteLimits(
     boolean repeatable,
     long timeoutNanos,
     int maxAttempts,
     boolean continueStreams,
-    boolean shareRequests) {
+    boolean shareRequests,
+    boolean mayTruncate) {
   /** No limits beyond the node's own. */
   public static final RouteLimits NONE =
-      new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE, true, true);
+      new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE, true, true, false);
 
-  /** Combines two sets of limits, keeping the stricter of each. */
+  /** Combines two sets of limits, keeping the stricter of each. One permission is enough. */
   public RouteLimits and(RouteLimits other) {
     return new RouteLimits(
         repeatable && other.repeatable,
         Math.min(timeoutNanos, other.timeoutNanos),
         Math.min(maxAttempts, other.maxAttempts),
         continueStreams && other.continueStreams,
-        shareRequests && other.shareRequests);
+        shareRequests && other.shareRequests,
+        mayTruncate || other.mayTruncate);
   }
 
   /** Returns whether a request may be shared. Its rows may then run twice. */

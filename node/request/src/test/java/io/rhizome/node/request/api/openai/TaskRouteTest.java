@@ -101,10 +101,6 @@ class TaskRouteTest {
     assertThat(
             answer(read("/api/embeddings", EMBEDDER, "{'prompt':'a'}"), floats(1, List.of(), 3, 4)))
         .startsWith("{'embedding':[3.0,4.0],");
-    TaskRequest whole = read("/api/embed", EMBEDDER, "{'input':'a','truncate':false}");
-    assertThatThrownBy(() -> whole.answer(floats(1, List.of(0), 1)))
-        .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("context length");
   }
 
   @Test

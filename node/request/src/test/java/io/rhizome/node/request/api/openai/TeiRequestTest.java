@@ -29,7 +29,8 @@ class TeiRequestTest {
   void embedsWithVectorsOfLengthOne() throws Exception {
     TeiRequest request = read("/embed", "{'inputs': 'é' , 'dimensions': 2, 'truncate': true}");
 
-    assertThat(request.translate("m")).isEqualTo(json("{'model':'m','dimensions':2,'input':'é'}"));
+    assertThat(request.translate("m"))
+        .isEqualTo(json("{'model':'m','dimensions':2,'input':'é','truncate':true}"));
     assertThat(
             byteByByte(
                 request.newAnswer(""),

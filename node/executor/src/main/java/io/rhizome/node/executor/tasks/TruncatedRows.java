@@ -9,25 +9,26 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Marks the texts that a model did not read whole. A task adds the marks to its outputs as one more
- * tensor, so that they follow their rows when a batch is split. Clients never get that tensor.
+ * Marks the rows that were cut: a text that the model did not read whole, or an image of whose
+ * detections only the best are listed. A task adds the marks to its outputs as one more tensor, so
+ * that they follow their rows when a batch is split. Clients never get that tensor.
  */
-public final class TruncatedTexts {
+public final class TruncatedRows {
   private static final String NAME = "rhizome_truncated";
 
-  private TruncatedTexts() {}
+  private TruncatedRows() {}
 
-  /** Returns a task's answer, followed by the marks if a text was cut. */
-  static List<Tensor> mark(Tensor answer, BitSet truncated, int texts) {
+  /** Returns a task's answer, followed by the marks if a row was cut. */
+  static List<Tensor> mark(Tensor answer, BitSet truncated, int rows) {
     if (truncated.isEmpty()) {
       return List.of(answer);
     }
-    ByteBuffer marks = ByteBuffer.allocate(texts);
-    truncated.stream().forEach(text -> marks.put(text, (byte) 1));
-    return List.of(answer, new Tensor(NAME, Datatype.BOOL, List.of((long) texts), marks));
+    ByteBuffer marks = ByteBuffer.allocate(rows);
+    truncated.stream().forEach(row -> marks.put(row, (byte) 1));
+    return List.of(answer, new Tensor(NAME, Datatype.BOOL, List.of((long) rows), marks));
   }
 
-  /** Returns the indexes of the marked texts, in ascending order. */
+  /** Returns the indexes of the marked rows, in ascending order. */
   public static List<Integer> in(List<Tensor> outputs) {
     if (!hasMarks(outputs)) {
       return List.of();

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.upgrade;
+
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.output.EngineModels;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.Truncation;
+import io.rhizome.store.Manifest;
+import io.rhizome.text.ConfigException;
+import io.rhizome.text.Printable;
+import io.rhizome.v1.ModelHeld;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.ShowModelRequest;
+import io.rhizome.v1.ShowModelResponse;
+import java.io.PrintWriter;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Names the models that cut long texts under release 0.6, and refuse them from 0.7 on. Blocks. */
+final class LongTextNotice {
+  private LongTextNotice() {}
+
+  /** Prints nothing if all models may cut. Works with nodes of release 0.6. */
+  static void print(NodeClient client, PolicyView view, PrintWriter err) {
+    SortedSet<String> affected = new TreeSet<>();
+    SortedSet<String> unread = new TreeSet<>();
+    Set<String> read = new HashSet<>();
+    for (NodeInfo holder : view.nodes()) {
+      for (ModelHeld held : holder.getModelsList()) {
+        String name = held.getName();
+        if (EngineModels.includes(held)
+            || read.contains(held.getManifestId())
+            || affected.contains(name)
+            || view.find(new ResourceKey(Kind.ROUTE.text(), Truncation.ROUTE_PREFIX + name))
+                .isPresent()) {
+          continue;
+        }
+        Optional<Manifest> model =
+            NodeChoice.isUp(holder) ? read(client, holder, held) : Optional.empty();
+        if (model.isEmpty()) {
+          unread.add(name);
+          continue;
+        }
+        read.add(held.getManifestId());
+        unread.remove(name);
+        if (TaskType.mayCutTexts(model.get())
+            && !Boolean.parseBoolean(model.get().parameters().get(Truncation.PERMISSION))) {
+          affected.add(name);
+        }
+      }
+    }
+    if (!affected.isEmpty()) {
+      err.println(
+          "note: from release 0.7 on, these models refuse a text that is too long, unless its request permits a cut; to let them cut as before, now or later: `rhizome model truncate %s`"
+              .formatted(Printable.escape(String.join(" ", affected))));
+    }
+    if (!unread.isEmpty()) {
+      err.println(
+          "note: no holder tells whether these models take texts, which release 0.7 refuses if they are too long: "
+              + Printable.escape(String.join(" ", unread)));
+    }
+  }
+
+  private static Optional<Manifest> read(NodeClient client, NodeInfo holder, ModelHeld held) {
+    ShowModelRequest request =
+        ShowModelRequest.newBuilder().setName(held.getName()).setVersion(held.getVersion()).build();
+    try (NodeClient peer = holder.getSelf() ? null : client.switchTo(holder)) {
+      ShowModelResponse shown = (peer == null ? client : peer).admin().showModel(request);
+      return Optional.of(ManifestJson.parse(shown.getSigned().getManifest().toByteArray()));
+    } catch (StatusRuntimeException | ConfigException e) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.serving.InboundRequest;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Refuses the answer to a text that was cut, unless the request, a route or the model's push
+ * permits that. Only a holder can count tokens, so it cuts and marks. The entry node judges the
+ * mark, because it sees the whole request, and holders of release 0.6 cut without asking.
+ */
+final class TruncationGuard implements Reply {
+  private static final ByteString TEXT = ByteString.copyFromUtf8("text");
+  private static final Marshaller<ModelInferResponse> RESPONSES =
+      ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
+
+  private final Ingress.Dependencies parts;
+  private final InboundRequest inbound;
+  private final Reply client;
+
+  private TruncationGuard(Ingress.Dependencies parts, InboundRequest inbound, Reply client) {
+    this.parts = parts;
+    this.inbound = inbound;
+    this.client = client;
+  }
+
+  /** Returns {@code client} itself unless the request has texts. */
+  static Reply around(Reply client, Ingress.Dependencies parts, InboundRequest inbound) {
+    return RequestHead.hasInput(inbound.message(), TEXT)
+        ? new TruncationGuard(parts, inbound, client)
+        : client;
+  }
+
+  @Override
+  public void answer(InputStream stream, RequestTiming timing) {
+    ModelInferResponse response;
+    try (stream) {
+      // The answer of this node's own executor is not encoded yet, so nothing is copied.
+      response = RESPONSES.parse(stream);
+    } catch (IOException | StatusRuntimeException e) {
+      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+      return;
+    }
+    SortedSet<Integer> cut = Truncation.of(response);
+    if (cut.isEmpty()) {
+      client.answer(RESPONSES.stream(response), timing);
+      return;
+    }
+    var unused =
+        findPermission(response)
+            .whenComplete(
+                (permitted, failure) -> {
+                  if (failure != null) {
+                    fail(ApiErrors.of(failure));
+                  } else if (permitted) {
+                    parts.serving().counters().addTruncated(inbound.request().model(), cut.size());
+                    client.answer(RESPONSES.stream(response), timing);
+                  } else {
+                    parts
+                        .serving()
+                        .counters()
+                        .reportFailure(inbound.request().model(), ErrorCode.INVALID);
+                    fail(refusal(cut, Truncation.tokenLimit(response)));
+                  }
+                });
+  }
+
+  private CompletableFuture<Boolean> findPermission(ModelInferResponse response) {
+    try {
+      Optional<Boolean> asked =
+          Truncation.permissionOf(RawMessages.inferRequest(inbound.message()));
+      if (asked.isPresent() || parts.serving().mayTruncate(inbound.request())) {
+        return CompletableFuture.completedFuture(asked.orElse(true));
+      }
+      long version = RequestHead.parseVersion(response.getModelVersion());
+      return parts
+          .served()
+          .parameters(new Target(inbound.request().model(), version))
+          .thenApply(pushed -> Boolean.parseBoolean(pushed.get(Truncation.PERMISSION)));
+    } catch (IOException | MalformedException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private ServingError refusal(SortedSet<Integer> cut, long limit) {
+    String model = inbound.request().model();
+    String message =
+        ("text %d%s exceeds the context length of model '%s'%s. Split it, or let it be cut: send \"truncate\": true"
+                + " (in \"parameters\" at /v2/models; --truncate for a command), or run `rhizome model truncate %s` for all"
+                + " requests that do not forbid it")
+            .formatted(
+                cut.first(),
+                cut.size() == 1 ? "" : " (and %d more)".formatted(cut.size() - 1),
+                model,
+                limit == 0
+                    ? ", which `rhizome model show` gives"
+                    : ", which is %d tokens".formatted(limit),
+                model);
+    return new ServingError(ErrorCode.INVALID, message).because(Set.of(Reason.CONTEXT_EXCEEDED));
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    client.fail(error);
+  }
+}
