@@ -6,6 +6,7 @@ import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public final class EnrollmentsWriter {
   private final EnrollmentFile file;
   private final Supplier<Enrollments> newest;
   private final Predicate<Enrollments> mayLag;
-  private final Runnable saveCopy;
+  private final BooleanSupplier saveCopy;
   private final BackgroundTask writing;
   private volatile Enrollments saved;
   private volatile boolean failed;
@@ -32,14 +33,16 @@ public final class EnrollmentsWriter {
    *
    * @param mayLag tests whether the saved enrollments may lack new nodes, because the next start
    *     finds those in an excerpt of policy. Any other change is always written.
-   * @param saveCopy saves the copy of policy. It runs before each write, because a node whose copy
-   *     is older than its enrollments refuses clients until it reaches a voter.
+   * @param saveCopy saves the copy of policy, and returns whether it did. It runs before each
+   *     write, because a node whose copy is older than its enrollments refuses clients until it
+   *     reaches a voter. New nodes therefore wait for the copy, but a revocation or a new key does
+   *     not.
    */
   public EnrollmentsWriter(
       EnrollmentFile file,
       Supplier<Enrollments> newest,
       Predicate<Enrollments> mayLag,
-      Runnable saveCopy,
+      BooleanSupplier saveCopy,
       Executor blocking) {
     this.saveCopy = saveCopy;
     this.mayLag = mayLag;
@@ -70,7 +73,9 @@ public final class EnrollmentsWriter {
       deferred = next;
       return;
     }
-    saveCopy.run();
+    if (!saveCopy.getAsBoolean() && next.onlyAddsNodesTo(saved)) {
+      return;
+    }
     try {
       file.save(next);
       saved = next;

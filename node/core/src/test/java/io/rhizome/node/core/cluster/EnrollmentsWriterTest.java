@@ -33,7 +33,7 @@ class EnrollmentsWriterTest {
   void retriesAFailedWrite() throws IOException {
     EnrollmentFile file = new EnrollmentFile(StateDirectory.open(directory.resolve("policy")));
     EnrollmentsWriter writer =
-        new EnrollmentsWriter(file, newest::get, saved -> false, () -> {}, Runnable::run);
+        new EnrollmentsWriter(file, newest::get, saved -> false, () -> true, Runnable::run);
     Path inTheWay = Files.createDirectories(directory.resolve("policy/.admissions.tmp/x"));
     newest.set(version(7));
 
@@ -55,7 +55,10 @@ class EnrollmentsWriterTest {
             file,
             newest::get,
             saved -> false,
-            () -> copyWasFirst.set(file.load().isEmpty()),
+            () -> {
+              copyWasFirst.set(file.load().isEmpty());
+              return true;
+            },
             Runnable::run);
     newest.set(version(7));
 
@@ -74,7 +77,7 @@ class EnrollmentsWriterTest {
             file,
             newest::get,
             saved -> false,
-            () -> {},
+            () -> true,
             task -> {
               if (full.get()) {
                 throw new RejectedExecutionException("4096 tasks wait");

@@ -153,18 +153,19 @@ public final class QuorumMember implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
-  /** Saves a follower's copy, and waits for that up to five seconds. A voter has its log. */
-  public void saveCopy() {
-    if (stores.voter() != null) {
-      return;
-    }
+  /**
+   * Saves a follower's copy, and returns whether that succeeded within five seconds. A voter has
+   * its log.
+   */
+  public boolean saveCopy() {
     try {
-      stores.follower().saveNow().get(5, TimeUnit.SECONDS);
+      return stores.voter() != null || stores.follower().saveNow().get(5, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
       log.debug("the copy of policy is not saved yet", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return false;
   }
 
   /** Saves a state that this node's voter is about to show. Blocks. */

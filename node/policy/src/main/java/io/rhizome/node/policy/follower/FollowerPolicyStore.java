@@ -234,13 +234,17 @@ public final class FollowerPolicyStore implements PolicyStore {
     return shown;
   }
 
-  /** Saves what the store shows, ahead of the periodic save. Completes also if that fails. */
-  public CompletableFuture<Void> saveNow() {
-    return CompletableFuture.runAsync(
+  /**
+   * Saves what the store shows, ahead of the periodic save, which also retries a failed one.
+   * Completes with whether the saved copy is up to date.
+   */
+  public CompletableFuture<Boolean> saveNow() {
+    return CompletableFuture.supplyAsync(
         () -> {
           if (!closed && !saveFailed && hasUnsavedChanges(image())) {
             save(image());
           }
+          return !hasUnsavedChanges(image());
         },
         this::post);
   }

@@ -241,7 +241,7 @@ class FollowerPolicyStoreTest {
     write(1);
     await().until(() -> follower.snapshot().version() == 2);
 
-    follower.saveNow().join();
+    assertThat(follower.saveNow().join()).isTrue();
 
     assertThat(PolicyCodec.followerCopy(saved.bytes).image().snapshot().version()).isEqualTo(2);
   }

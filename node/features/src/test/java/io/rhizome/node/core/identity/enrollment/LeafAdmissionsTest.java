@@ -17,6 +17,7 @@ import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,33 @@ final class LeafAdmissionsTest {
   }
 
   @Test
+  void aNewNodeWaitsForTheCopyOfPolicyAndARevocationDoesNot(@TempDir Path dir) throws IOException {
+    FoundedMesh mesh = new FoundedMesh(dir);
+    mesh.found();
+    EnrollmentFile file = new EnrollmentFile(StateDirectory.open(dir.resolve("policy")));
+    file.save(mesh.enrollments());
+    AtomicBoolean copySaved = new AtomicBoolean();
+    EnrollmentsWriter writer =
+        new EnrollmentsWriter(
+            file, mesh::enrollments, saved -> false, copySaved::get, Runnable::run);
+
+    mesh.join(mesh.token(1), mesh.identity("third"), "node-3");
+    writer.update();
+    assertThat(file.load().orElseThrow().nodes()).hasSize(2);
+    copySaved.set(true);
+    writer.update();
+    assertThat(file.load().orElseThrow().nodes()).hasSize(3);
+
+    copySaved.set(false);
+    PolicySnapshot now = mesh.store.snapshot();
+    Resource second = now.get("Node", mesh.second.nodeId().toString()).orElseThrow();
+    mesh.propose(
+        mesh.second, Proof.By.NODE, DepartureRules.changes(now, second).toArray(new Change[0]));
+    writer.update();
+    assertThat(file.load().orElseThrow().revoked(mesh.second.nodeId())).isPresent();
+  }
+
+  @Test
   void aNewNodeIsWrittenAtTheNextStartAndARevocationAtOnce(@TempDir Path dir) throws IOException {
     FoundedMesh mesh = new FoundedMesh(dir);
     mesh.found();
@@ -44,7 +72,7 @@ final class LeafAdmissionsTest {
     EnrollmentFile file = new EnrollmentFile(policy);
     file.save(mesh.enrollments());
     EnrollmentsWriter writer =
-        new EnrollmentsWriter(file, mesh::enrollments, saved -> true, () -> {}, Runnable::run);
+        new EnrollmentsWriter(file, mesh::enrollments, saved -> true, () -> true, Runnable::run);
 
     mesh.join(mesh.token(1), mesh.identity("third"), "node-3");
     writer.update();
