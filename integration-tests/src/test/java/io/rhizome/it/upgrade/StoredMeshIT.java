@@ -72,6 +72,7 @@ final class StoredMeshIT {
       assertEachItemHasOneResult(rest, "pending", PENDING_ITEMS);
       assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
       assertEachItemHasOneResult(rest, "done2", FINISHED_ITEMS);
+      awaitJobStoresWithoutEnvironment(mesh);
 
       mesh.operate(3, "key", "create", "new", "--tenant", "acme");
       assertThat(mesh.operate(3, "placement", "status").out())
@@ -107,8 +108,18 @@ final class StoredMeshIT {
 
       await("job").until(() -> rest.done("done1") == FINISHED_ITEMS);
       assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
+      awaitJobStoresWithoutEnvironment(mesh);
 
       mesh.operate(3, "key", "create", "new", "--tenant", "acme");
+    }
+  }
+
+  /** Those releases stored the JVM's properties together with the environment. */
+  private static void awaitJobStoresWithoutEnvironment(LocalMesh mesh) {
+    for (NodeProcess node : mesh.nodes()) {
+      String jobs = node.directory().resolve("jobs").toString();
+      ProcessBuilder search = new ProcessBuilder("grep", "-rqF", "sun.boot.library.path", jobs);
+      await("a clean job store").until(() -> search.start().waitFor() == 1);
     }
   }
 

@@ -32,9 +32,6 @@ public interface Cluster extends AutoCloseable {
 
   ClusterStatus status();
 
-  /** Returns whether the stored baseline has a node's environment, as earlier releases left it. */
-  boolean storesAnEnvironment();
-
   /** Returns whether this member still receives replicas from others. */
   boolean isRebalancing();
 

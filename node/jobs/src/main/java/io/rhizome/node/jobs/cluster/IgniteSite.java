@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobLoop;
@@ -11,6 +12,7 @@ import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.cluster.StoreMember.Current;
 import io.rhizome.node.jobs.cluster.StoreMember.Stage;
+import io.rhizome.store.Housekeeping;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -48,6 +50,9 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** An idle store tries to write its summary each minute, so an older fault may be over. */
   private static final long SUMMARY_FAULT_NANOS = 3 * ClosingPlan.QUIET_NANOS;
 
+  /** The pauses between attempts to clean the store, which fail while a node runs release 0.6. */
+  private static final Backoff CLEANING_MILLIS = new Backoff(15_000, TimeUnit.DAYS.toMillis(1));
+
   private final SiteNode node;
   private final StoreFiles files;
   private final Supplier<Cluster.Starter> starters;
@@ -74,6 +79,9 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   /** The failure of the latest write of the summary. Only the loop sets it. */
   private volatile @Nullable WriteFault summaryFault;
+
+  /** The pause before the next attempt to clean the store. Only the loop uses it. */
+  private long cleaningMillis = CLEANING_MILLIS.first();
 
   private record WriteFault(String reason, long atNanos) {}
 
@@ -107,6 +115,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     this.timer = timer;
     Files.createDirectories(node.directory());
 
+    Housekeeping.attempt(files::deleteEnvironmentsAside);
+
     this.accessSinceNanos = nanoTime.getAsLong();
     this.plan =
         new ClosingPlan(node.name(), storedSummary(), node.gone().toNanos(), accessSinceNanos);
@@ -123,7 +133,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       if (!files.isFounded()) {
         return Optional.of(StoreSummary.NONE);
       }
-      return files.isRebuildRequested() ? Optional.empty() : files.readSummary();
+      return files.needsRebuild() ? Optional.empty() : files.readSummary();
     } catch (IOException | IllegalArgumentException e) {
       log.warn("jobs: the store opens, because its summary cannot be read: {}", e.getMessage());
       return Optional.empty();
@@ -345,6 +355,22 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     if (old != null) {
       old.closeWithSite();
       log.info("jobs: the store is closed until it is needed");
+      reopenIfItHoldsSecrets();
+    }
+  }
+
+  /**
+   * A node that rebuilds its store gets the secrets back from any peer that keeps its own. After a
+   * closing, all nodes start their stores anew, and so rebuild them together.
+   */
+  private void reopenIfItHoldsSecrets() {
+    try {
+      if (files.holdsEnvironment()) {
+        timer.schedule(Duration.ofMillis(cleaningMillis), this::use);
+        cleaningMillis = CLEANING_MILLIS.next(cleaningMillis);
+      }
+    } catch (IOException e) {
+      log.debug("jobs: the next opening looks for secrets in the store", e);
     }
   }
 

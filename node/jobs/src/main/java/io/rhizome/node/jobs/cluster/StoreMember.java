@@ -8,6 +8,7 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.cluster.SitePlan.Action;
 import io.rhizome.node.jobs.cluster.SitePlan.Kind;
+import io.rhizome.store.Housekeeping;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -208,12 +209,6 @@ final class StoreMember implements AutoCloseable {
       pauseNanos = PAUSE_NANOS.first();
       unreadable = 0;
       log.info("jobs: the store is open, with {}", status.present());
-      if (now.storesAnEnvironment()) {
-        log.warn(
-            "jobs: the store holds the environment variables of nodes that ran release 0.2 or"
-                + " earlier; to remove them, see 'Clean the job store' in"
-                + " docs/reference/upgrading.md");
-      }
     }
     if (store != null && importPending && status.group().writes()) {
       // A new store is handed out afterwards, so that no finished job is seen without its results.
@@ -225,6 +220,7 @@ final class StoreMember implements AutoCloseable {
               Optional.of(status),
               StoreFault.STARTING);
       importPending = !importResults(now, store);
+      Housekeeping.attempt(files::deleteEnvironmentsAside);
     }
     Stage stage = store == null ? Stage.STARTING : Stage.SERVING;
     current = new Current(stage, store, site(status), Optional.of(status), StoreFault.STARTING);
@@ -248,9 +244,10 @@ final class StoreMember implements AutoCloseable {
     if (!checkDisk()) {
       return;
     }
-    if (files.isRebuildRequested()) {
+    if (files.needsRebuild()) {
       if (files.isFounded()) {
-        log.info("jobs: the store is rebuilt, as the file 'rebuild' requests");
+        log.info(
+            "jobs: the store is rebuilt, on request or to remove the variables of release 0.2");
         salvage(node.name());
       } else {
         files.clearRebuildRequest();

@@ -94,12 +94,6 @@ public final class IgniteMember implements Cluster {
   }
 
   @Override
-  public boolean storesAnEnvironment() {
-    // Those releases included all system properties together with the environment.
-    return baseline().stream().anyMatch(node -> node.attribute("java.home") != null);
-  }
-
-  @Override
   public void activate() {
     ignite.cluster().state(ClusterState.ACTIVE);
   }

@@ -81,6 +81,8 @@ final class IgniteSiteTest extends IgniteSiteFixture {
                 assertThat(node.attributes().keySet())
                     .doesNotContain("java.home")
                     .doesNotContainAnyElementsOf(System.getenv().keySet()));
+    site.stop("a");
+    assertThat(new StoreFiles(directory.resolve("a")).needsRebuild()).isFalse();
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,31 @@ final class StoreFilesTest {
               "ignite-damaged-50",
               "ignite-aside-41",
               "ignite-aside-51");
+    }
+  }
+
+  @Test
+  void deletesOldSecretsFromStoresAsideOnceTheirResultsAreImported() throws IOException {
+    StoreFiles files = new StoreFiles(directory);
+    for (String store : List.of("ignite", "ignite-aside-1", "ignite-damaged-2")) {
+      Path folder = Files.createDirectories(directory.resolve(store + "/db/a/metastorage"));
+      Files.writeString(folder.resolve("part-0.bin"), "\0".repeat(100_000) + "HF_TOKEN java.home");
+      Files.createDirectories(directory.resolve(store + "/db/a/cache-results"));
+      Files.writeString(
+          Files.createDirectory(directory.resolve(store + "/wal")).resolve("0.wal"), "HF_TOKEN");
+    }
+    assertThat(files.needsRebuild()).isTrue();
+    Path export = Files.createFile(files.newCarried(3));
+
+    files.deleteEnvironmentsAside();
+    assertThat(directory.resolve("ignite-aside-1")).exists();
+    Files.delete(export);
+    files.deleteEnvironmentsAside();
+
+    assertThat(directory.resolve("ignite-aside-1")).doesNotExist();
+    assertThat(directory.resolve("ignite-damaged-2/db/a/cache-results")).exists();
+    try (var left = Files.walk(directory.resolve("ignite-damaged-2"))) {
+      assertThat(left).allMatch(Files::isDirectory);
     }
   }
 

@@ -240,11 +240,6 @@ final class VirtualSite {
     }
 
     @Override
-    public boolean storesAnEnvironment() {
-      return false;
-    }
-
-    @Override
     public long baselineChanges() {
       return 0;
     }
