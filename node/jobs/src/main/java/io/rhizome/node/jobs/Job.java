@@ -48,11 +48,6 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     return spec.id();
   }
 
-  /** Returns when the job and its results are deleted, in Unix milliseconds. */
-  public long expiresMillis() {
-    return submittedMillis + spec.expires().toMillis();
-  }
-
   /**
    * Returns the slice size: a thousandth of the items, within bounds. If all nodes of a site crash,
    * claimed slices run again, and they should be under 1% of the job. A small job cannot meet that

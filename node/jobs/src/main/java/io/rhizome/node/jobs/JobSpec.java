@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param model the model's name, or a name that policy declares
  * @param version the model version; 0 for the newest at each run
  * @param priority 0 to {@value #MAX_PRIORITY}; higher priorities run first
- * @param expires the time from acceptance until the job and its results are deleted
+ * @param expires the time from the job's end until it and its results are deleted
  */
 public record JobSpec(
     JobId id,

@@ -12,6 +12,8 @@ import java.util.List;
  * @param reruns the items of reclaimed slices; an upper bound on repeated runs
  * @param waiting the reasons why items wait, if any
  * @param bill empty unless the job is metered
+ * @param expiresMillis the time of its deletion, in Unix milliseconds; 0 while it runs, or if
+ *     unknown
  */
 public record JobStatus(
     Job job,
@@ -22,7 +24,8 @@ public record JobStatus(
     int reruns,
     List<String> waiting,
     Bill bill,
-    Outlook outlook) {
+    Outlook outlook,
+    long expiresMillis) {
   /** The lifecycle state of a job. */
   public enum State {
     /** Some items have no result yet. */
@@ -33,6 +36,20 @@ public record JobStatus(
     CANCELLED,
     /** The job was only estimated, and does not exist. */
     DRY_RUN
+  }
+
+  /** Creates a status without a time of deletion, which only a journal knows. */
+  public JobStatus(
+      Job job,
+      State state,
+      int done,
+      int failed,
+      int running,
+      int reruns,
+      List<String> waiting,
+      Bill bill,
+      Outlook outlook) {
+    this(job, state, done, failed, running, reruns, waiting, bill, outlook, 0);
   }
 
   /** Creates the status of a job without a bill or an estimate. */
@@ -63,6 +80,11 @@ public record JobStatus(
     State state =
         done == job.items() ? State.DONE : entry.cancelled() ? State.CANCELLED : State.RUNNING;
     return new JobStatus(job, state, done, failed, running, reruns, List.of(), bill, Outlook.NONE);
+  }
+
+  /** Returns a copy with this time of deletion. */
+  public JobStatus withExpiry(long millis) {
+    return new JobStatus(job, state, done, failed, running, reruns, waiting, bill, outlook, millis);
   }
 
   /** Returns a copy with these reasons and this estimate. */

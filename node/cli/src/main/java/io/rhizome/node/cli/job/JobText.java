@@ -63,7 +63,9 @@ final class JobText {
     out.println("priority   " + job.getPriority());
     out.println("running    " + job.getRunning() + " items, " + job.getReruns() + " run again");
     out.println("submitted  " + time(job.getSubmittedMillis()));
-    out.println("expires    " + time(job.getExpiresMillis()));
+    out.println(
+        "expires    "
+            + (job.getExpiresMillis() == 0 ? "not while it runs" : time(job.getExpiresMillis())));
     printPlacement(job, out);
     job.getWaitingList().forEach(reason -> out.println("waiting    " + reason));
     JobCosts.print(job, out);

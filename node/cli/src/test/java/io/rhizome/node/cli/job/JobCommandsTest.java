@@ -146,7 +146,8 @@ class JobCommandsTest {
         .contains("objective  cost\n", "finish by  2023-11-15T00:13:20Z\n");
     assertThat(job("submit", "digits", input, "--finish-by", "soon").err())
         .contains("finish_by: expected a duration");
-    assertThat(job("submit", "digits", input, "--finish-by", "8d").err()).contains("raise expires");
+    assertThat(job("submit", "digits", input, "--finish-by", "2999-01-01T00:00:00Z").err())
+        .contains("more than 365 days");
     assertThat(job("submit", "digits", input, "--finish-by", "2020-01-01T00:00:00+01:00").err())
         .contains("has passed");
     ZonedDateTime evening = ZonedDateTime.parse("2027-03-27T20:00+01:00[Europe/Rome]");
@@ -341,7 +342,7 @@ class JobCommandsTest {
         .containsExactly("a", "digits:4", "running", "3", "1", "1", "2", "2023-11-14T22:13:20Z");
     assertThat(job("status", "a").out())
         .startsWith("job a is running: 1 of 3 items have results, 1 of them failed\n")
-        .contains("expires    2023-11-21T22:13:20Z")
+        .contains("expires    not while it runs")
         .contains("waiting    no node is free");
     assertThat(Json.MAPPER.readTree(job("ls", "--json").out()).at("/jobs/0/items").asInt())
         .isEqualTo(3);

@@ -49,7 +49,7 @@ public final class JobMessages {
         .setFailed(status.failed())
         .setRunning(status.running())
         .setSubmittedMillis(job.submittedMillis())
-        .setExpiresMillis(job.expiresMillis())
+        .setExpiresMillis(status.expiresMillis())
         .addAllWaiting(status.waiting())
         .setReruns(status.reruns())
         .setObjective(placement.objective().word())

@@ -164,23 +164,22 @@ public final class TenantJobs {
     return dryRun ? DRY_RUN_ID : id;
   }
 
-  private void requireInLifetime(JobSpec spec) throws JobException {
+  private void checkFinishBy(JobSpec spec) throws JobException {
     if (spec.placement().finishBy().isEmpty()) {
       return;
     }
-    Instant exact = jobs.now();
-    Instant now = exact.truncatedTo(ChronoUnit.SECONDS);
+    Instant now = jobs.now().truncatedTo(ChronoUnit.SECONDS);
     Instant by = spec.placement().finishBy().get();
     if (by.isBefore(now)) {
       throw new JobException(
           JobException.Code.INVALID,
           "finish_by: %s has passed; this site's time is %s".formatted(by, now));
     }
-    if (by.isAfter(exact.plus(spec.expires()))) {
+    if (by.isAfter(now.plus(365, ChronoUnit.DAYS))) {
       throw new JobException(
           JobException.Code.INVALID,
-          "finish_by: the job would expire at %s, before %s; raise expires"
-              .formatted(now.plus(spec.expires()), by.truncatedTo(ChronoUnit.SECONDS)));
+          "finish_by: %s is more than 365 days away; name an earlier time"
+              .formatted(by.truncatedTo(ChronoUnit.SECONDS)));
     }
   }
 
@@ -227,7 +226,7 @@ public final class TenantJobs {
     Access.Permit permit = admit(caller, spec);
     try {
       requirePriority(caller, spec.priority());
-      requireInLifetime(spec);
+      checkFinishBy(spec);
       return dryRun
           ? new Submission(jobs.dryRun(spec), JobQuota.Slot.NONE, permit)
           : submit(caller, spec.withId(named(caller, spec.id())), firstItem, permit);

@@ -204,7 +204,8 @@ class JobServiceTest {
     assertThat(info.getState()).isEqualTo("RUNNING");
     assertThat(info.getPriority()).isEqualTo(7);
     assertThat(info.getVersion()).isEqualTo(3);
-    assertThat(info.getExpiresMillis() - info.getSubmittedMillis()).isEqualTo(60_000);
+    assertThat(jobs.spec("a").expires()).hasSeconds(60);
+    assertThat(info.getExpiresMillis()).as("it runs").isZero();
     assertThat(info.getWaitingList()).containsExactly("no node is free");
     assertThat(ModelInferRequest.parseFrom(jobs.items("a").get(99))).isEqualTo(item(99).getItem());
     assertThat(as(acme).getJob(named("a"))).isEqualTo(info);

@@ -93,7 +93,7 @@ public final class AnswerFiles {
     if (wanted > maxBytes) {
       bytes.addAndGet(-more);
       throw new IOException(
-          "large results would take %d bytes on this node; the limit is %d (jobs.maxBytes); have jobs expire sooner"
+          "large results would take %d bytes on this node; the limit is %d (jobs.maxBytes); raise that setting, or wait until jobs that have ended expire"
               .formatted(wanted, maxBytes));
     }
   }

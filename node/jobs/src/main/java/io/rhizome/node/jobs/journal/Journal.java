@@ -54,13 +54,16 @@ import org.jspecify.annotations.Nullable;
  * complete files and deletes the rest of {@code incoming/}. A complete but unreadable job, from a
  * newer release or a failing disk, is never deleted.
  *
- * <p>A job's lifetime is measured in this node's total running time, so a wrong wall clock cannot
- * expire it. A file's modification time holds the running time at its arrival. The file {@code
- * runningTime} holds the current value.
+ * <p>A job's lifetime begins at its end. It is measured in this node's total running time, so a
+ * wrong wall clock cannot expire it. A file's modification time holds the running time at the job's
+ * end, which takes no room on a full disk. A later time means that the job has not ended. Releases
+ * before 0.7 count from any such time, so they give that job its whole lifetime.
  *
  * <p>Blocks on disk and owns no thread. Thread-safe.
  */
 public final class Journal {
+  /** The modification time of a job that has not ended. No node runs for thirty years. */
+  private static final long NOT_ENDED = Duration.ofDays(30 * 365).toMillis();
 
   private final Path jobs;
   private final AnswerFiles answers;
@@ -89,7 +92,7 @@ public final class Journal {
    * A stored job.
    *
    * @param number the arrival number, from 1
-   * @param sinceMillis this node's running time at arrival
+   * @param sinceMillis this node's running time at the job's end, or {@link #NOT_ENDED}
    */
   private record StoredJob(JournalEntry entry, long number, long sinceMillis) {}
 
@@ -209,25 +212,19 @@ public final class Journal {
         throw new IllegalArgumentException("the file contains job " + entry.job().id());
       }
       long since = Files.getLastModifiedTime(job).toMillis();
-      if (since > runningTime.millis()) {
-        // The file was copied, or written by a release that used the wall clock.
-        since = stamp(job);
-      }
-      adopt(entry, since);
+      // A copied file has a later time too. The store then tells whether its job has ended.
+      adopt(entry, since > runningTime.millis() ? NOT_ENDED : since);
     } catch (IOException | IllegalArgumentException e) {
       setAside(job, e.getMessage());
     }
   }
 
-  /** Sets the file's modification time to the current running time, and returns that time. */
-  private long stamp(Path job) {
-    long now = runningTime.millis();
+  private static void stamp(Path job, long millis) {
     try {
-      Files.setLastModifiedTime(job, FileTime.fromMillis(now));
+      Files.setLastModifiedTime(job, FileTime.fromMillis(millis));
     } catch (IOException e) {
-      // The only effect is that the job expires later.
+      // After a restart, the store tells again whether the job has ended.
     }
-    return now;
   }
 
   private synchronized void adopt(JournalEntry entry, long sinceMillis) {
@@ -306,10 +303,10 @@ public final class Journal {
         requireSame(here.get(), entry);
         return;
       }
-      long since = stamp(source);
+      stamp(source, NOT_ENDED);
       Files.createDirectories(jobs);
       DirectoryEntries.move(source, file(id), StandardCopyOption.ATOMIC_MOVE);
-      adopt(entry, since);
+      adopt(entry, NOT_ENDED);
       damaged.remove(id);
     }
   }
@@ -394,11 +391,41 @@ public final class Journal {
     return damaged.contains(id) || entry(id).isEmpty();
   }
 
-  /** Returns a job's remaining lifetime, which is zero or negative after expiry. */
+  /** Returns the time until a job expires: all of its lifetime before its end, and none at last. */
   public Duration remainingLifetime(Job job) {
     StoredJob kept = kept(job.id());
-    long lived = kept == null ? 0 : runningTime.millis() - kept.sinceMillis();
-    return job.spec().expires().minusMillis(lived);
+    return kept == null || kept.sinceMillis() == NOT_ENDED
+        ? job.spec().expires()
+        : job.spec().expires().minusMillis(runningTime.millis() - kept.sinceMillis());
+  }
+
+  /** Begins a job's lifetime, or takes it back. Does nothing if the journal knows that already. */
+  public void setEnded(Job job, boolean ended) {
+    synchronized (renameLock) {
+      StoredJob kept = kept(job.id());
+      if (kept != null && kept.entry().job().equals(job) && ended != hasEnded(job)) {
+        long since = ended ? runningTime.millis() : NOT_ENDED;
+        stamp(file(job.id()), since);
+        synchronized (this) {
+          entries.put(job.id(), new StoredJob(kept.entry(), kept.number(), since));
+        }
+      }
+    }
+  }
+
+  public boolean hasEnded(Job job) {
+    StoredJob kept = kept(job.id());
+    return kept != null && kept.sinceMillis() != NOT_ENDED;
+  }
+
+  /** Notes a time of day at which the site's store had all jobs that have not ended. */
+  public void setSeenRunning(long wallMillis) {
+    runningTime.setSeenMillis(wallMillis);
+  }
+
+  /** Returns a time of day before which a job has not ended, as far as this node knows. */
+  public long earliestEndMillis(Job job) {
+    return Math.max(job.submittedMillis(), hasEnded(job) ? 0 : runningTime.seenMillis());
   }
 
   private synchronized @Nullable StoredJob kept(JobId id) {

@@ -72,7 +72,10 @@ public final class JournalRoom {
       throw new JobException(
           Code.FULL,
           "jobs: this job would raise the node's usage to %d bytes; the limit is %d (jobs.maxBytes); %s"
-              .formatted(wanted, maxBytes, "use fewer, larger jobs or a shorter expiry"));
+              .formatted(
+                  wanted,
+                  maxBytes,
+                  "use fewer, larger jobs, raise that setting, or wait until jobs expire. A job expires only after its end, so cancel those in `rhizome job ls` that nobody needs"));
     }
   }
 

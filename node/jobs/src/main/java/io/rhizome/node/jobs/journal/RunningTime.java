@@ -9,7 +9,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Measures a node's total running time across restarts, independent of the wall clock. The value is
- * saved once a minute, so a crash loses the time since then. Thread-safe; {@link #save} blocks.
+ * saved once a minute, so a crash loses the time since then. So is the time of day at which the
+ * node last saw jobs run. Thread-safe; {@link #save} blocks.
  */
 final class RunningTime {
 
@@ -19,6 +20,9 @@ final class RunningTime {
   private final StateFile<Long> file;
   private final long startedNanos;
   private final long beforeMillis;
+  private final StateFile<Long> seenFile;
+  private volatile long seenMillis;
+  private long savedSeenMillis;
   private long savedNanos;
 
   /** Continues from the stored value. If that is lost, jobs get their whole lifetime again. */
@@ -28,6 +32,17 @@ final class RunningTime {
     this.startedNanos = nanoTime.getAsLong();
     this.savedNanos = startedNanos;
     this.beforeMillis = file.read().orElse(0L);
+    this.seenFile = directory.file("seen", StateFormat.derived(StateFormat.Codec.COUNTER));
+    this.savedSeenMillis = seenFile.read().orElse(0L);
+    this.seenMillis = savedSeenMillis;
+  }
+
+  long seenMillis() {
+    return seenMillis;
+  }
+
+  void setSeenMillis(long wallMillis) {
+    seenMillis = wallMillis;
   }
 
   long millis() {
@@ -41,6 +56,10 @@ final class RunningTime {
       return;
     }
     file.writeEventually(millis());
+    if (seenMillis != savedSeenMillis) {
+      savedSeenMillis = seenMillis;
+      seenFile.writeEventually(savedSeenMillis);
+    }
     savedNanos = now;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobStores;
@@ -76,5 +77,10 @@ public record JobContext(
 
   ResultWriter answers() {
     return new ResultWriter(self, journal.answers(), peers, replicator());
+  }
+
+  /** True if the site may have deleted a job that the journal has and the store lacks. */
+  boolean mayHaveExpired(Job job) {
+    return clock().isPast(job, journal().earliestEndMillis(job));
   }
 }

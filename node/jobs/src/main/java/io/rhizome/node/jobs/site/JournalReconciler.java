@@ -21,11 +21,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>A pass lists all jobs, so it runs only when membership changes and otherwise every few
  * seconds. Local cleanup works without the store, which is unavailable when the disk is full.
  *
+ * <p>The journal learns from the store that a job has ended, which begins its lifetime.
+ *
  * <p>Each pass tells the store whether this node has work for it. While the store is closed and any
  * job is kept, one pass a minute counts the running time, and opens the store if a job has expired.
  */
@@ -46,6 +50,17 @@ public final class JournalReconciler implements AutoCloseable {
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration CLOSED_PAUSE = Duration.ofMinutes(1);
   private static final Duration END_LIMIT = Duration.ofSeconds(5);
+
+  /**
+   * Reading the states of running jobs takes time from them, so a busy node does it this rarely.
+   */
+  private static final long BUSY_OBSERVATION_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /**
+   * A job that the journal holds for ended may run, after a retry or an upgrade. So a node that has
+   * started waits this long for the store, before it deletes jobs without it.
+   */
+  private static final long STORE_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /** The time that the accepting node gets to add a job to the store itself. */
   static final long REGISTRATION_GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -71,14 +86,19 @@ public final class JournalReconciler implements AutoCloseable {
   /** Jobs that only the journal has, with the monotonic time when that was first seen. */
   private final Map<JobId, Long> unregistered = new HashMap<>();
 
-  /** Expired jobs that must still be removed from the store. */
-  private final Map<JobId, Job> expired = new HashMap<>();
+  /** Expired jobs that must still be removed from the store, as the journal knew them. */
+  private final Map<JobId, JobStore.Entry> expired = new HashMap<>();
 
   /**
    * Jobs of the store whose items this node lacks, with the monotonic time since which they look
    * expired.
    */
   private final Map<JobId, Long> pastSince = new HashMap<>();
+
+  private final long startedNanos;
+
+  /** The time at which the journal last learned which jobs have ended; empty at first. */
+  private OptionalLong observedNanos = OptionalLong.empty();
 
   private boolean wrongClock;
   private Optional<Site> site = Optional.empty();
@@ -92,6 +112,7 @@ public final class JournalReconciler implements AutoCloseable {
     this.runner = runner;
     this.replicator = context.replicator();
     this.answers = context.answers();
+    this.startedNanos = context.clock().nanos();
   }
 
   public void start() {
@@ -136,6 +157,13 @@ public final class JournalReconciler implements AutoCloseable {
       }
       expired.keySet().retainAll(stored.keySet());
       stored.values().forEach(this::recordIfCancelled);
+      // A store closes only if no job runs.
+      stored.values().forEach(status -> context.journal().setEnded(status.job(), true));
+      observedNanos = OptionalLong.of(context.clock().nanos());
+      context.journal().entries().stream()
+          .map(JournalEntry::job)
+          .filter(job -> !stored.containsKey(job.id()) && context.mayHaveExpired(job))
+          .forEach(job -> context.journal().setEnded(job, true));
       Set<JobId> all = new HashSet<>(stored.keySet());
       context.journal().entries().forEach(entry -> all.add(entry.job().id()));
       context.journal().answers().clear(all, context.clock().nanos());
@@ -178,7 +206,7 @@ public final class JournalReconciler implements AutoCloseable {
   private boolean hasUnstoredJob(Set<JobId> stored) {
     return context.journal().entries().stream()
         .map(JournalEntry::job)
-        .anyMatch(job -> !stored.contains(job.id()) && !context.clock().isPast(job));
+        .anyMatch(job -> !stored.contains(job.id()) && !context.mayHaveExpired(job));
   }
 
   private void reconcile(JobStore store) throws JobException, IOException {
@@ -197,7 +225,7 @@ public final class JournalReconciler implements AutoCloseable {
         unwanted.add(entry.job().id());
       }
     }
-    removeExpired(known);
+    boolean running = observeEnds(store, entries, known);
     Set<JobId> unread = store.unread();
     Set<JobId> all = new HashSet<>(unread);
     for (JournalEntry entry : here) {
@@ -230,8 +258,11 @@ public final class JournalReconciler implements AutoCloseable {
     pastSince.keySet().retainAll(all);
     runner.retain(all);
     addToStore(store, missed);
+    if (running && missed.stream().map(JournalEntry::job).allMatch(journal::hasEnded)) {
+      journal.setSeenRunning(context.clock().millis());
+    }
     fetch(current, missing);
-    if (runner.isBusy() || !responsesToSync.isEmpty() || hasRunningJob(store, entries)) {
+    if (running || runner.isBusy() || !responsesToSync.isEmpty()) {
       context.stores().use();
     } else {
       context.stores().onIdle();
@@ -249,14 +280,55 @@ public final class JournalReconciler implements AutoCloseable {
       var unused = store.add(recorded);
     } else {
       context.journal().cancellations().record(stored);
+      if (roundOf(stored.job()) > recorded.round()) {
+        context.journal().setEnded(stored.job(), false);
+      }
     }
   }
 
-  /** A job that waits for its window, a price or another site counts as running. */
-  private boolean hasRunningJob(JobStore store, List<JobStore.Entry> entries) throws JobException {
+  private int roundOf(Job job) {
+    return context.journal().cancellations().entryOf(job).round();
+  }
+
+  /**
+   * Tells the journal which jobs have ended, and removes the expired ones from the store and from
+   * {@code known}. A job that waits for its window, a price or another site has not ended.
+   *
+   * @return false if no job runs
+   */
+  private boolean observeEnds(JobStore store, List<JobStore.Entry> entries, Map<JobId, Job> known)
+      throws JobException {
+    long now = context.clock().nanos();
+    if (runner.isBusy()
+        && expired.isEmpty()
+        && observedNanos.isPresent()
+        && now - observedNanos.getAsLong() < BUSY_OBSERVATION_NANOS) {
+      return true;
+    }
     List<JobStore.Entry> wanted = entries.stream().filter(entry -> !entry.cancelled()).toList();
-    return statuses.of(store, wanted).stream()
-        .anyMatch(status -> status.state() == JobStatus.State.RUNNING);
+    Set<JobId> running =
+        statuses.of(store, wanted).stream()
+            .filter(status -> status.state() == JobStatus.State.RUNNING)
+            .map(status -> status.job().id())
+            .collect(Collectors.toSet());
+    for (JobStore.Entry entry : entries) {
+      Job job = entry.job();
+      boolean ended = !running.contains(job.id());
+      // A retry may have followed the listing.
+      context.journal().setEnded(job, ended && roundOf(job) <= entry.round());
+      JobStore.Entry deleted = expired.get(job.id());
+      // This node fetches the job again if it has missed a retry.
+      if (ended
+          && deleted != null
+          && deleted.job().equals(job)
+          && deleted.round() >= entry.round()) {
+        remove(job);
+        known.remove(job.id());
+      }
+    }
+    expired.clear();
+    observedNanos = OptionalLong.of(now);
+    return !running.isEmpty();
   }
 
   /** Removes a job from the store, whose summary must not be read meanwhile. */
@@ -317,26 +389,17 @@ public final class JournalReconciler implements AutoCloseable {
   private void clear() throws IOException {
     Journal journal = context.journal();
     journal.uploads().deleteStale(context.clock().nanos());
+    boolean mayDelete =
+        observedNanos.isPresent() || context.clock().nanos() - startedNanos >= STORE_WAIT_NANOS;
     for (JournalEntry entry : journal.entries()) {
       Job job = entry.job();
-      if (journal.remainingLifetime(job).compareTo(Duration.ZERO) <= 0) {
-        expired.put(job.id(), job);
+      if (mayDelete && journal.remainingLifetime(job).compareTo(Duration.ZERO) <= 0) {
+        expired.put(job.id(), journal.cancellations().entryOf(job));
         journal.remove(job.id());
       }
     }
     warnIfClockIsWrong();
     journal.saveTime();
-  }
-
-  /** Removes expired jobs from the store and from {@code known}. */
-  private void removeExpired(Map<JobId, Job> known) throws JobException {
-    for (Job job : List.copyOf(expired.values())) {
-      if (job.equals(known.get(job.id()))) {
-        remove(job);
-        known.remove(job.id());
-      }
-      expired.remove(job.id());
-    }
   }
 
   /**
@@ -349,9 +412,13 @@ public final class JournalReconciler implements AutoCloseable {
     Set<JobId> ids = new HashSet<>();
     for (JournalEntry entry : missed) {
       ids.add(entry.job().id());
-      if (now - unregistered.computeIfAbsent(entry.job().id(), id -> now)
-              >= REGISTRATION_GRACE_NANOS
-          && (alone || !context.clock().isPast(entry.job()))) {
+      long missedNanos = now - unregistered.computeIfAbsent(entry.job().id(), id -> now);
+      if (missedNanos < REGISTRATION_GRACE_NANOS) {
+        continue;
+      }
+      if (!alone && context.mayHaveExpired(entry.job())) {
+        context.journal().setEnded(entry.job(), true);
+      } else {
         addToStore(store, entry);
       }
     }

@@ -66,9 +66,15 @@ public final class SiteClock {
     return millis >= EARLIEST_MILLIS;
   }
 
-  /** True if a job has expired by the time of day, as far as that is known. */
+  /** True if a job that ended at once has expired by the time of day, as far as that is known. */
   public boolean isPast(Job job) {
-    return isPossible(job.submittedMillis()) && job.expiresMillis() <= millis();
+    return isPast(job, job.submittedMillis());
+  }
+
+  /** Like {@link #isPast(Job)}, for a job that ended at the given time. */
+  boolean isPast(Job job, long endMillis) {
+    return isPossible(job.submittedMillis())
+        && endMillis + job.spec().expires().toMillis() <= millis();
   }
 
   /** Returns a warning for the operator if this node's wall clock is wrong. */

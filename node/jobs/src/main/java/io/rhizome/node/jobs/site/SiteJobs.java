@@ -20,6 +20,7 @@ import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.store.Digest;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,7 +158,7 @@ public final class SiteJobs implements Jobs {
         .or(
             () ->
                 here.map(JournalEntry::job)
-                    .filter(job -> !context.clock().isPast(job))
+                    .filter(job -> !context.mayHaveExpired(job))
                     .map(context.journal().cancellations()::entryOf));
   }
 
@@ -253,14 +254,22 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public List<JobStatus> list() throws JobException {
-    return read(this::list, jobs -> Optional.of(List.copyOf(jobs.values())));
+    List<JobStatus> all = read(this::list, jobs -> Optional.of(List.copyOf(jobs.values())));
+    return all.stream().map(this::withExpiry).toList();
+  }
+
+  private JobStatus withExpiry(JobStatus status) {
+    Duration left = context.journal().remainingLifetime(status.job());
+    return status.state() == JobStatus.State.RUNNING
+        ? status
+        : status.withExpiry(context.clock().millis() + left.toMillis());
   }
 
   private List<JobStatus> list(JobStore store) throws JobException {
     List<Job> here = context.journal().entries().stream().map(JournalEntry::job).toList();
     SortedMap<JobId, JobStore.Entry> all = new TreeMap<>();
     for (Job job : here) {
-      if (!context.clock().isPast(job)) {
+      if (!context.mayHaveExpired(job)) {
         all.put(job.id(), context.journal().cancellations().entryOf(job));
       }
     }
@@ -270,7 +279,8 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public JobStatus status(JobId id) throws JobException {
-    return read(store -> statuses.of(store, require(store, id)), jobs -> findClosed(jobs, id));
+    return withExpiry(
+        read(store -> statuses.of(store, require(store, id)), jobs -> findClosed(jobs, id)));
   }
 
   @Override
@@ -337,7 +347,7 @@ public final class SiteJobs implements Jobs {
     Optional<JobStatus> ended = context.stores().closedJobs().map(jobs -> jobs.get(id));
     // Cancelling a finished job changes nothing, unless it is a part that is then deleted.
     if (ended.isPresent() && isResting() && ended.get().job().spec().source().site().isEmpty()) {
-      return ended.get();
+      return withExpiry(ended.get());
     }
     JobStore store = context.openStore();
     setCancelled(store, ensureStored(store, id), true);
@@ -363,6 +373,7 @@ public final class SiteJobs implements Jobs {
       }
     }
     setCancelled(store, job, false);
+    context.journal().setEnded(job, false);
     added.run();
     return status(id);
   }

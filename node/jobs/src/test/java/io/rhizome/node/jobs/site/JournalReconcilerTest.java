@@ -19,6 +19,7 @@ import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,6 +132,7 @@ final class JournalReconcilerTest {
     MemoryJobStore store = new MemoryJobStore("a");
     TestNode alone = node("a", store);
     store.add(sealed(alone, TestNode.NOW));
+    alone.jobs.cancel(SPEC.id());
     for (Duration ahead : List.of(Duration.ofMinutes(59), WEEK, WEEK.negated(), SINCE_1970)) {
       alone.setClockAhead(ahead);
       alone.upkeep.once();
@@ -184,6 +186,8 @@ final class JournalReconcilerTest {
     TestNode away = node("b", store);
     store.add(sealed(one, TestNode.NOW));
     away.upkeep.once();
+    one.jobs.cancel(SPEC.id());
+    one.upkeep.once();
     one.pass(Duration.ofMinutes(61));
     one.upkeep.once();
     assertThat(store.jobs()).isEmpty();
@@ -193,12 +197,97 @@ final class JournalReconcilerTest {
     away.upkeep.once();
     assertThat(store.jobs()).isEmpty();
     assertThat(away.jobs.list()).isEmpty();
+    away.pass(SPEC.expires());
+    away.upkeep.once();
+    assertThat(away.journal.entries()).isEmpty();
+  }
+
+  @Test
+  void aJobExpiresOnlyItsWholeLifetimeAfterItsEnd() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a");
+    TestNode one = node("a", store);
+    store.add(sealed(one, TestNode.NOW));
+    one.pass(WEEK);
+    one.upkeep.once();
+    assertThat(one.jobs.status(SPEC.id()).expiresMillis()).isZero();
+
+    one = node("a", store);
+    one.pass(WEEK);
+    one.upkeep.once();
+    run(one);
+    one.runner.close();
+    one.pass(Duration.ofMinutes(1));
+    one.upkeep.once();
+    one.pass(Duration.ofMinutes(59));
+    one.upkeep.once();
+    assertThat(one.jobs.results(SPEC.id(), 0, 1)).hasSize(1);
+    assertThat(one.jobs.status(SPEC.id()).expiresMillis()).isPositive();
+
+    one = node("a", store);
+    one.upkeep.once();
+    one.pass(Duration.ofMinutes(2));
+    one.upkeep.once();
+    assertThat(store.jobs()).isEmpty();
+  }
+
+  @Test
+  void aNodeThatMissedARetryDoesNotDeleteTheJob() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a", "b");
+    TestNode one = node("a", store);
+    TestNode two = node("b", store);
+    store.add(sealed(one, TestNode.NOW));
+    two.upkeep.once();
+    one.jobs.cancel(SPEC.id());
+    one.upkeep.once();
+    two.upkeep.once();
+
+    one.jobs.retry(SPEC.id());
+    for (TestNode node : List.of(one, two)) {
+      node.pass(WEEK);
+      node.upkeep.once();
+      assertThat(store.jobs()).hasSize(1);
+      assertThat(node.journal.entries()).hasSize(1);
+    }
+  }
+
+  @Test
+  void aRunningJobOutlastsTheStampOfAnEarlierRelease() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a");
+    TestNode one = node("a", store);
+    store.add(sealed(one, TestNode.NOW));
+    one.pass(WEEK);
+    one.upkeep.once();
+    Files.setLastModifiedTime(directory.resolve("a/jobs/night-1"), FileTime.fromMillis(0));
+
+    TestNode upgraded = node("a", store);
+    upgraded.upkeep.once();
+    upgraded.upkeep.once();
+
+    assertThat(upgraded.journal.entries()).hasSize(1);
+  }
+
+  @Test
+  void aJobThatRunsBeyondItsLifetimeReturnsToALostStore() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a", "b");
+    TestNode one = node("a", store);
+    node("b", store);
+    Job job = sealed(one, TestNode.NOW - WEEK.toMillis());
+    store.add(job);
+    one.upkeep.once();
+    store.remove(job);
+
+    one.upkeep.once();
+    one.pass(Duration.ofNanos(JournalReconciler.REGISTRATION_GRACE_NANOS));
+    one.upkeep.once();
+
+    assertThat(store.jobs()).hasSize(1);
   }
 
   @Test
   void cleansUpWhileTheStoreIsClosed() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"));
-    sealed(one, TestNode.NOW);
+    one.jobs.cancel(sealed(one, TestNode.NOW).id());
+    one.upkeep.once();
     JobId broken = new JobId("broken");
     try (ItemsFile items = one.journal.uploads().open(broken, "lab")) {
       items.add(new byte[1]);
@@ -272,6 +361,7 @@ final class JournalReconcilerTest {
   void aCancellationExpiresWithItsJob() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"));
     one.jobs.cancel(sealed(one, TestNode.NOW).id());
+    one.upkeep.once();
     one.pass(WEEK);
     one.upkeep.once();
     assertThat(directory.resolve("a/cancelled")).isEmptyDirectory();

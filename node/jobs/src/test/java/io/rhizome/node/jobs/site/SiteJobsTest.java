@@ -357,6 +357,8 @@ final class SiteJobsTest {
     site.cut.clear();
     again.upkeep.once();
     assertThat(empty.jobs()).hasSize(1);
+    again.jobs.cancel(SPEC.id());
+    again.upkeep.once();
     again.pass(Duration.ofHours(2));
     again.upkeep.once();
     assertThat(empty.jobs()).as("expired").isEmpty();
