@@ -45,6 +45,7 @@ final class MetricsPage {
               "rhizome_pipeline_inputs_total",
               "`outcome`: kept, filtered, failed, unchanged, dropped; `pipeline`"),
           Map.entry("rhizome_pipeline_lag_seconds", "`pipeline`"),
+          Map.entry("rhizome_pipeline_messages_queued", "`pipeline`"),
           Map.entry("rhizome_pipeline_owned", "`pipeline`"),
           Map.entry("rhizome_pipeline_sink_queued", "`pipeline`; `sink`"),
           Map.entry("rhizome_pipeline_sink_refused", "`pipeline`; `sink`"),

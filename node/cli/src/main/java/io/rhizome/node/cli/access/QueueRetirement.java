@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Empties the sink queues of a node that retires. Each step can be repeated. */
+/** Empties the pipelines' queues of a node that retires. Each step can be repeated. */
 final class QueueRetirement {
   private static final long POLL_MILLIS = 500;
 
@@ -70,8 +70,10 @@ final class QueueRetirement {
         }
         for (Backlog backlog : left) {
           printOnce(
-              "delivering or moving the results for sink %s of pipeline %s"
-                  .formatted(backlog.getSink(), backlog.getPipeline()));
+              BacklogLosses.isOfMessages(backlog.getSink())
+                  ? "moving the queued messages of pipeline " + backlog.getPipeline()
+                  : "delivering or moving the results for sink %s of pipeline %s"
+                      .formatted(backlog.getSink(), backlog.getPipeline()));
         }
         Thread.sleep(POLL_MILLIS);
       }
@@ -117,7 +119,7 @@ final class QueueRetirement {
 
   /** Names the pipelines of which a node that cannot be asked may have results. */
   static List<String> unknownQueues(PolicyView view, NodeInfo node) {
-    return pipelinesWithSinks(view, node).stream()
+    return pipelinesWithQueues(view, node).stream()
         .map(
             pipeline ->
                 "%s does not answer, and may have queued results of pipeline %s"
@@ -125,10 +127,10 @@ final class QueueRetirement {
         .toList();
   }
 
-  /** Names all pipelines with sinks, because the site of a node that was never seen is unknown. */
+  /** Names all pipelines with queues, because the site of a node that was never seen is unknown. */
   static List<String> ofUnseenNode(PolicyOption policy) throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
-      return pipelinesWithSinks(view)
+      return pipelinesWithQueues(view)
           .map(
               spec ->
                   "the called node has never seen it, and it may have queued results of pipeline "
@@ -137,14 +139,14 @@ final class QueueRetirement {
     }
   }
 
-  private static Stream<PipelineSpec> pipelinesWithSinks(PolicyView view) {
+  private static Stream<PipelineSpec> pipelinesWithQueues(PolicyView view) {
     return view.snapshot().list(Kind.PIPELINE.text()).values().stream()
         .flatMap(pipeline -> BacklogLosses.parse(pipeline.key().name(), pipeline.body()).stream())
-        .filter(spec -> !spec.sinks().isEmpty());
+        .filter(spec -> !spec.sinks().isEmpty() || spec.readsBroker());
   }
 
-  private static List<String> pipelinesWithSinks(PolicyView view, NodeInfo node) {
-    return pipelinesWithSinks(view)
+  private static List<String> pipelinesWithQueues(PolicyView view, NodeInfo node) {
+    return pipelinesWithQueues(view)
         .filter(spec -> spec.site().equals(node.getLabelsOrDefault("site", "")))
         .map(PipelineSpec::name)
         .toList();

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
       PipelineListCommand.class,
       PipelineStatusCommand.class,
       PipelineTailCommand.class,
+      PipelineTrustCommand.class,
       PipelineDiscardCommand.class
     })
 public final class PipelineCommand extends CommandGroup {}

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.pipeline;
 
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome pipeline discard}: deletes results that a node has set aside. */
 @Command(
     name = "discard",
-    description = "Delete the results that a node has set aside, because their sink was removed.")
+    description =
+        "Delete the results or messages that a node has set aside, because their sink or source was removed.")
 final class PipelineDiscardCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();
@@ -56,11 +58,10 @@ final class PipelineDiscardCommand implements Callable<Integer> {
       spec.commandLine()
           .getOut()
           .printf(
-              "%s %d result(s) for sink %s of pipeline %s on %s%n",
+              "%s %d %s on %s%n",
               force ? "deleted" : "would delete",
               backlog.getResults(),
-              backlog.getSink(),
-              backlog.getPipeline(),
+              BacklogLosses.describeContent(backlog),
               backlog.getNode());
     }
     if (!force) {

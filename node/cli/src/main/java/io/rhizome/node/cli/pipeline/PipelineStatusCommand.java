@@ -68,6 +68,9 @@ final class PipelineStatusCommand implements Callable<Integer> {
               pipeline.getRate(),
               pipeline.getLagMillis()));
     }
+    if (pipeline.getQueuedMessages() > 0) {
+      lines.add("queued: " + pipeline.getQueuedMessages() + " messages wait on disk");
+    }
     addCounts(lines, "inputs", pipeline.getInputsMap());
     addCounts(lines, "escalations", pipeline.getEscalationsMap());
     pipeline.getFaultsList().forEach(fault -> lines.add("fault: " + fault));

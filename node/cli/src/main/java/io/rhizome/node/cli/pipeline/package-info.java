@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands that show pipelines and their results. Start reading at {@link
- * io.rhizome.node.cli.pipeline.PipelineCommand}.
+ * The commands that show pipelines and their results, and mend their faults. Start reading at
+ * {@link io.rhizome.node.cli.pipeline.PipelineCommand}.
  */
 @NullMarked
 package io.rhizome.node.cli.pipeline;

@@ -148,6 +148,9 @@ public enum ProblemKind {
   PIPELINE_ESCALATION(
       Severity.WARNING,
       "a pipeline's latest escalation to its second model, within a minute, failed"),
+  PIPELINE_QUEUE(
+      Severity.WARNING,
+      "a pipeline's [queue of MQTT messages](pipeline-sources.md#the-queue-of-messages) is full, cannot be written or cannot move to its owner, or messages were dropped in the last 10 minutes"),
   PIPELINE_SESSION(
       Severity.WARNING,
       "a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only info for a longer limit"),

@@ -162,12 +162,13 @@ public final class DiskQueue {
   /**
    * Appends a batch and forces it to disk. After an exception, the queue has none of the batch.
    *
+   * @return the sequence number of the batch's first record
    * @throws QueueFullException if the queue refuses when full, or the batch alone exceeds the bound
    * @throws IOException if the queue refuses when full, and the disk fails or is full
    */
-  public synchronized void append(List<byte[]> records) throws IOException {
+  public synchronized long append(List<byte[]> records) throws IOException {
     if (records.isEmpty()) {
-      return;
+      return next;
     }
     long needed = records.stream().mapToLong(DiskQueue::bytesOf).sum();
     if (needed > Math.min(maxBytes, MAX_BATCH_BYTES)
@@ -196,6 +197,7 @@ public final class DiskQueue {
       oldest.read(0, this::countDropped);
       oldest.delete();
     }
+    return next - records.size();
   }
 
   private boolean countDropped(Entry entry) {
@@ -286,10 +288,23 @@ public final class DiskQueue {
    * they have {@code enoughBytes} together. The list is empty only if the queue is.
    */
   public synchronized List<Entry> peek(int maxRecords, long enoughBytes) throws IOException {
+    List<Entry> entries = peekFrom(0, maxRecords, enoughBytes);
+    long sizeBefore = size;
+    skipTo(entries.isEmpty() ? next : entries.get(0).sequence());
+    countDamaged(sizeBefore - size);
+    return entries;
+  }
+
+  /**
+   * Like {@link #peek}, for the records from a sequence number on. It skips damaged records at the
+   * start without counting them.
+   */
+  public synchronized List<Entry> peekFrom(long sequence, int maxRecords, long enoughBytes)
+      throws IOException {
     List<Entry> entries = new ArrayList<>();
     long[] room = {enoughBytes};
     read(
-        0,
+        sequence,
         entry -> {
           // The batch ends before a damaged record, which the next call counts.
           if (!entries.isEmpty() && entry.sequence() > entries.get(0).sequence() + entries.size()) {
@@ -299,17 +314,12 @@ public final class DiskQueue {
           room[0] -= entry.content().length;
           return entries.size() < maxRecords && room[0] > 0;
         });
-    long sizeBefore = size;
-    skipTo(entries.isEmpty() ? next : entries.get(0).sequence());
-    countDamaged(sizeBefore - size);
     return entries;
   }
 
   /** Returns the first record after a sequence number, without removing it. */
-  synchronized Optional<Entry> peekAfter(long sequence) throws IOException {
-    List<Entry> found = new ArrayList<>();
-    read(sequence + 1, entry -> !found.add(entry));
-    return found.stream().findFirst();
+  Optional<Entry> peekAfter(long sequence) throws IOException {
+    return peekFrom(sequence + 1, 1, 0).stream().findFirst();
   }
 
   /** Passes the intact records from a sequence number on to a reader, until it returns false. */

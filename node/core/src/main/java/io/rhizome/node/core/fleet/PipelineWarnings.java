@@ -45,12 +45,6 @@ final class PipelineWarnings {
       }
       return warnings;
     }
-    if (spec.source() instanceof PipelineSpec.Video video
-        && video.address().startsWith("rtsps:")
-        && video.trust().verify() == null) {
-      warnings.add(
-          "spec.source: the camera's certificate is not verified; set fingerprint, ca or verify");
-    }
     if (!spec.tenant().isEmpty()) {
       Fleet.unknown(
               "spec.tenant: there is no tenant",

@@ -18,6 +18,12 @@ import java.util.stream.Stream;
 public final class BacklogLosses {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
+  /** The queue of the messages that a node took from a broker. No sink can have this name. */
+  public static final String OWN_MESSAGES = "_messages";
+
+  /** The queue of the messages that former owners of a pipeline have moved to a node. */
+  public static final String MOVED_MESSAGES = "_moved";
+
   /** A sink whose name leaves its pipeline. */
   private record Removed(PipelineSpec pipeline, String sink) {
     boolean strands(Backlog backlog) {
@@ -32,19 +38,22 @@ public final class BacklogLosses {
   /** The sinks that keep their name and queue, while another name takes their destination. */
   private final List<Removed> redirected = new ArrayList<>();
 
+  /** The pipelines that stop reading a broker. */
+  private final List<String> unsubscribed = new ArrayList<>();
+
   public BacklogLosses(PolicySnapshot before, List<Change> changes) {
     for (Change change : changes) {
       if (change.key().kind().equals(Kind.PIPELINE.text())) {
         String name = change.key().name();
-        List<PipelineSpec.Sink> after =
-            Optional.ofNullable(change.body())
-                .flatMap(body -> parse(name, body))
-                .map(PipelineSpec::sinks)
-                .orElse(List.of());
-        before
-            .get(Kind.PIPELINE.text(), name)
-            .flatMap(old -> parse(name, old.body()))
-            .ifPresent(old -> addRemoved(old, after));
+        Optional<PipelineSpec> after =
+            Optional.ofNullable(change.body()).flatMap(body -> parse(name, body));
+        Optional<PipelineSpec> old =
+            before.get(Kind.PIPELINE.text(), name).flatMap(stored -> parse(name, stored.body()));
+        old.ifPresent(spec -> addRemoved(spec, after.map(PipelineSpec::sinks).orElse(List.of())));
+        if (old.filter(PipelineSpec::readsBroker).isPresent()
+            && after.filter(PipelineSpec::readsBroker).isEmpty()) {
+          unsubscribed.add(name);
+        }
       }
     }
   }
@@ -88,9 +97,9 @@ public final class BacklogLosses {
     }
   }
 
-  /** False if the change removes no sink, so that no node needs to be asked. */
+  /** False if the change removes no sink and no subscription, so that no node needs to be asked. */
   public boolean arePossible() {
-    return !removed.isEmpty() || !redirected.isEmpty();
+    return !removed.isEmpty() || !redirected.isEmpty() || !unsubscribed.isEmpty();
   }
 
   /** Names each backlog that would lose its sink, and what its node would do with it. */
@@ -104,9 +113,20 @@ public final class BacklogLosses {
                         + "; this change sends them to that name's new destination, not to the one that they wait for");
     Stream<String> stranded =
         found.getBacklogsList().stream()
-            .filter(backlog -> removed.stream().anyMatch(sink -> sink.strands(backlog)))
+            .filter(this::strands)
             .map(backlog -> describe(backlog) + "; this change sets them aside, undelivered");
     return Stream.concat(stranded, misdirected).toList();
+  }
+
+  private boolean strands(Backlog backlog) {
+    return isOfMessages(backlog.getSink())
+        ? unsubscribed.contains(backlog.getPipeline())
+        : removed.stream().anyMatch(sink -> sink.strands(backlog));
+  }
+
+  /** True if a backlog's sink names a queue of messages, which have no result yet. */
+  public static boolean isOfMessages(String sink) {
+    return sink.equals(OWN_MESSAGES) || sink.equals(MOVED_MESSAGES);
   }
 
   /** Names the silent nodes at the sites of the removed sinks. */
@@ -125,8 +145,16 @@ public final class BacklogLosses {
   }
 
   public static String describe(Backlog backlog) {
-    return "%s has %d queued result(s) for sink %s of pipeline %s"
-        .formatted(
-            backlog.getNode(), backlog.getResults(), backlog.getSink(), backlog.getPipeline());
+    return "%s has %d queued %s"
+        .formatted(backlog.getNode(), backlog.getResults(), describeContent(backlog));
+  }
+
+  /** Names what a queue holds, as in "result(s) for sink log of pipeline door". */
+  public static String describeContent(Backlog backlog) {
+    return (isOfMessages(backlog.getSink())
+            ? "message(s)"
+            : "result(s) for sink " + backlog.getSink())
+        + " of pipeline "
+        + backlog.getPipeline();
   }
 }

@@ -52,12 +52,12 @@ public record PipelineSpec(
   /**
    * The check of a camera's certificate.
    *
-   * @param verify null if the document does not say; the certificate is then not verified
+   * @param verify null if the document does not say; the certificate is then pinned at first sight
    * @param fingerprint in lower case, without colons
    */
   public record CameraTrust(@Nullable Boolean verify, String ca, String fingerprint) {
-    public boolean isVerified() {
-      return Objects.requireNonNullElse(verify, false);
+    public boolean pinsAtFirstSight() {
+      return verify == null;
     }
   }
 
@@ -81,6 +81,13 @@ public record PipelineSpec(
     @Override
     public String address() {
       return camera == null ? file : camera.toString();
+    }
+
+    /** True for an {@code rtsps://} camera, unless the document says {@code verify: false}. */
+    public boolean checksCertificate() {
+      return camera != null
+          && "rtsps".equals(camera.getScheme())
+          && Objects.requireNonNullElse(trust.verify(), true);
     }
 
     @Override
@@ -195,6 +202,10 @@ public record PipelineSpec(
         spec.path("steps").valueStream().map(PipelineSpec::step).toList(),
         spec.has("objects") ? ObjectSpec.read(spec) : null,
         spec.path("sinks").valueStream().map(PipelineSpec::sink).toList());
+  }
+
+  public boolean readsBroker() {
+    return source instanceof Subscription;
   }
 
   /** Tests whether {@link #nodes} allows a node with these labels. */

@@ -53,6 +53,13 @@ final class BacklogSurvey {
               .setFlowing(pipeline.isFlowing(queue));
         }
       }
+      long messages = pipeline.queuedMessages();
+      if (messages > 0) {
+        own.addBacklogsBuilder()
+            .setPipeline(pipeline.spec.name())
+            .setSink(BacklogLosses.OWN_MESSAGES)
+            .setResults(messages);
+      }
     }
     own.addAllBacklogs(driver.setAside().list());
     own.getBacklogsBuilderList().forEach(backlog -> backlog.setNode(nodeName()));
@@ -156,8 +163,14 @@ final class BacklogSurvey {
                     backlog.getPipeline() + "/" + backlog.getSink(),
                     node.traffic().site(),
                     "on " + nodeName() + ", " + SetAsideQueues.describe(backlog),
-                    "apply the pipeline with a sink of that name, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
-                        .formatted(backlog.getPipeline(), backlog.getSink(), nodeName())))
+                    "apply the pipeline with %s, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
+                        .formatted(
+                            BacklogLosses.isOfMessages(backlog.getSink())
+                                ? "an MQTT source"
+                                : "a sink of that name",
+                            backlog.getPipeline(),
+                            backlog.getSink(),
+                            nodeName())))
         .toList();
   }
 }

@@ -98,7 +98,7 @@ final class HealthEvents {
   }
 
   void publish(SourceInput input, Publication result) throws InterruptedException {
-    if (input.isRetained()) {
+    if (input.isOutdated()) {
       result.run(withPayload(input));
       health.onRetained(input.topic());
       return;
@@ -116,7 +116,7 @@ final class HealthEvents {
     // A file is no device.
     boolean counts =
         faulty
-            && !input.isRetained()
+            && !input.isOutdated()
             && (source.isLive() || source instanceof PipelineSpec.Subscription);
     boolean begins = counts && health.beginsToFail(input.topic());
     publisher.publishError(

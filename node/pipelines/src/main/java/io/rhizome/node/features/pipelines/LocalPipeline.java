@@ -14,6 +14,8 @@ import io.rhizome.node.features.pipelines.objects.ObjectWatch;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
 import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.sources.MessageQueues;
+import io.rhizome.node.features.pipelines.sources.MqttSource;
 import io.rhizome.node.features.pipelines.steps.StepRun;
 import io.rhizome.v1.PipelineInfo;
 import java.io.IOException;
@@ -54,6 +56,7 @@ final class LocalPipeline implements AutoCloseable {
   final PipelineStats stats;
   final MessageIdKeeper messageIds;
   final SceneKeeper scene;
+  final PinKeeper pin;
 
   /** Null if the pipeline has no source. */
   final @Nullable DeviceKeeper devices;
@@ -66,9 +69,19 @@ final class LocalPipeline implements AutoCloseable {
   private final SinkQueues sinks;
   private volatile @Nullable Running running;
 
+  /** Null unless the pipeline reads a broker, and while its queues cannot be opened. */
+  private volatile @Nullable MessageQueues messages;
+
+  /** The last time at which no message waited here for another owner. */
+  private long unstrandedNanos;
+
+  /** The reason why the queued messages do not move to the owner; empty if none is known. */
+  private volatile String moveObstacle = "";
+
   /** The latest failure of the source here. It lasts until the source works at any node. */
   private volatile String sourceFault = "";
 
+  private volatile String sourceRemedy = "";
   private long roundNanos;
   private volatile boolean withoutNode;
   private volatile boolean queuesUnread;
@@ -103,8 +116,11 @@ final class LocalPipeline implements AutoCloseable {
     session = factory.session(spec, previous == null ? null : previous.session);
     roundNanos = nowNanos;
     scene = previous == null ? factory.scene(spec, nowNanos) : previous.scene;
+    pin = previous == null ? factory.pin(spec) : previous.pin;
+    unstrandedNanos = nowNanos;
     sinks = factory.sinks(spec);
     try {
+      messages = spec.readsBroker() ? factory.messages(spec) : null;
       sinks.recover();
     } catch (IOException e) {
       queuesUnread = true;
@@ -130,6 +146,7 @@ final class LocalPipeline implements AutoCloseable {
     Health health = now == null ? Health.CONNECTING : now.reader().health();
     if (now != null && now.reader().hasFailed()) {
       setSourceFault(now.reader().fault());
+      sourceRemedy = now.reader().remedy();
     } else if (now == null && ownership.isOwner() && !start()) {
       health = Health.FAILED;
     }
@@ -184,6 +201,61 @@ final class LocalPipeline implements AutoCloseable {
     }
   }
 
+  /** Returns the queues of a pipeline that reads a broker, and opens them if that had failed. */
+  MessageQueues openMessages() throws IOException {
+    MessageQueues open = messages;
+    if (open == null) {
+      open = factory.messages(spec);
+      messages = open;
+    }
+    return open;
+  }
+
+  long queuedMessages() {
+    MessageQueues open = messages;
+    return open == null ? 0 : open.size();
+  }
+
+  /** True while this node has messages that it does not run itself. */
+  boolean hasStrandedMessages() {
+    return !ownership.isOwner() && queuedMessages() > 0;
+  }
+
+  /** Returns for how long this node has had such messages. Call it each round. */
+  long strandedNanos(long nowNanos) {
+    if (!hasStrandedMessages()) {
+      unstrandedNanos = nowNanos;
+      moveObstacle = "";
+    }
+    return nowNanos - unstrandedNanos;
+  }
+
+  Optional<NodeId> flowingPeer(long nowNanos) {
+    return ownership.flowingPeer(nowNanos);
+  }
+
+  String moveObstacle() {
+    return moveObstacle;
+  }
+
+  void setMoveObstacle(String reason) {
+    moveObstacle = reason;
+  }
+
+  /**
+   * Notes that a former owner has older messages. If the steps are stuck on newer ones, the run
+   * begins again, so that those wait too.
+   */
+  void expectOlderMessages() {
+    MessageQueues open = messages;
+    if (open != null) {
+      if (!open.expectsOlder() && !stats.stepFault().isEmpty()) {
+        stop();
+      }
+      open.expectOlder();
+    }
+  }
+
   Optional<Claim> release(long nowNanos) {
     stop();
     return ownership.release(nowNanos);
@@ -205,6 +277,7 @@ final class LocalPipeline implements AutoCloseable {
     try {
       RecentResults recent = new RecentResults(factory.runtime());
       List<SinkQueue> queues = sinks.openAll();
+      InputSource source = createSource();
       ResultPublisher.Observers observers = factory.observers(spec, scene);
       ResultPublisher publisher =
           new ResultPublisher(
@@ -224,12 +297,7 @@ final class LocalPipeline implements AutoCloseable {
               factory.runtime());
       running =
           new Running(
-              new SourceReader(
-                  spec.name(),
-                  factory.source(spec, messageIds.ids, session),
-                  run,
-                  stats,
-                  factory.runtime()),
+              new SourceReader(spec.name(), source, run, stats, factory.runtime()),
               run,
               recent,
               observers);
@@ -240,8 +308,17 @@ final class LocalPipeline implements AutoCloseable {
     }
   }
 
+  private InputSource createSource() throws IOException {
+    if (spec.source() instanceof PipelineSpec.Subscription topic) {
+      SessionKeeper keeper = Objects.requireNonNull(session);
+      return factory.source(
+          spec, topic, new MqttSource.Session(messageIds.ids, keeper.watch, openMessages()));
+    }
+    return factory.source(spec, (PipelineSpec.Video) Objects.requireNonNull(spec.source()), pin);
+  }
+
   private static String describeQueueFailure(IOException failure) {
-    return "the queues of its sinks cannot be opened: " + failure;
+    return "its queues cannot be opened: " + failure;
   }
 
   private void setSourceFault(String fault) {
@@ -270,7 +347,8 @@ final class LocalPipeline implements AutoCloseable {
 
   /** False if queues on the disk could not be opened, so that their results are not counted. */
   boolean hasReadQueues() {
-    return !queuesUnread || sinks.list().size() == spec.sinks().size();
+    return !queuesUnread
+        || (sinks.list().size() == spec.sinks().size() && spec.readsBroker() == (messages != null));
   }
 
   /** True if a queue has only the results that its sink will take within a round. */
@@ -310,6 +388,12 @@ final class LocalPipeline implements AutoCloseable {
   PipelineInfo info() {
     PipelineInfo.Builder info = stats.info().setName(spec.name());
     String node = factory.nodeName();
+    MessageQueues open = messages;
+    if (open != null) {
+      String dropped = PipelineStats.Outcome.DROPPED.text();
+      info.setQueuedMessages(open.size())
+          .putInputs(dropped, info.getInputsOrDefault(dropped, 0) + open.damaged());
+    }
     Running now = running;
     if (now != null) {
       info.setOwner(node)
@@ -382,7 +466,9 @@ final class LocalPipeline implements AutoCloseable {
           problem(
               ProblemKind.PIPELINE_DOWN,
               "cannot read its source: " + source,
-              "check the source, its address and its secret"));
+              sourceRemedy.isEmpty()
+                  ? "check the source, its address and its secret"
+                  : sourceRemedy));
     } else if (!steps.isEmpty()) {
       problems.add(
           problem(
@@ -427,6 +513,7 @@ final class LocalPipeline implements AutoCloseable {
     if (running != null && session != null) {
       session.watch.problem().ifPresent(problems::add);
     }
+    queueProblem().ifPresent(problems::add);
     String escalation = stats.escalationFault();
     if (!escalation.isEmpty()) {
       problems.add(
@@ -436,6 +523,28 @@ final class LocalPipeline implements AutoCloseable {
               "the first answers stand until the second model answers"));
     }
     return problems;
+  }
+
+  private Optional<Problem> queueProblem() {
+    String obstacle = moveObstacle;
+    if (!obstacle.isEmpty() && queuedMessages() > 0) {
+      return Optional.of(
+          problem(
+              ProblemKind.PIPELINE_QUEUE,
+              "has %d messages on %s that cannot move to its owner: %s"
+                  .formatted(queuedMessages(), factory.nodeName(), obstacle),
+              "see `rhizome pipeline status "
+                  + spec.name()
+                  + "`; they move or run as soon as they can"));
+    }
+    return Optional.ofNullable(messages)
+        .flatMap(MessageQueues::fault)
+        .map(
+            fault ->
+                problem(
+                    ProblemKind.PIPELINE_QUEUE,
+                    "cannot keep all messages on %s: %s".formatted(factory.nodeName(), fault),
+                    "check its models, its sinks and the node's disk; a loss is shown for 10 minutes"));
   }
 
   private Problem problem(ProblemKind kind, String fault, String remedy) {

@@ -47,6 +47,11 @@ final class NotesFile<T extends Message> {
     }
   }
 
+  /** Writes notes before it returns. If the disk refuses them, {@link #save} tries again. */
+  void saveNow(T notes) {
+    write(notes);
+  }
+
   private synchronized void write(T notes) {
     try {
       if (!deleted) {

@@ -77,6 +77,12 @@ final class Ownership {
     return owner != null && owner.equals(self) && claim != Claim.RELEASED;
   }
 
+  /** Returns the other node that reads the source now, if one is known to. */
+  Optional<NodeId> flowingPeer(long nowNanos) {
+    return Optional.ofNullable(owner)
+        .filter(node -> !node.equals(self) && isFlowing() && nowNanos - claimNanos < LEASE_NANOS);
+  }
+
   /** True if the last claim came from a node, this or another, whose source worked. */
   boolean isFlowing() {
     return claim == Claim.FLOWING;

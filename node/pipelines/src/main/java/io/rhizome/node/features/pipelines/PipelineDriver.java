@@ -4,6 +4,7 @@ package io.rhizome.node.features.pipelines;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.CameraPin;
 import io.rhizome.mesh.v1.MessageSerials;
 import io.rhizome.mesh.v1.PipelineClaims;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
@@ -60,6 +61,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private volatile boolean everUsed;
   private volatile boolean stopping;
   private volatile boolean scanned;
+  private volatile Consumer<LocalPipeline> afterRound = pipeline -> {};
 
   /** The end of the time in which this node runs no source, because it hands over its queues. */
   private @Nullable Long heldUntilNanos;
@@ -68,12 +70,17 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     this.node = node;
     this.sites = sites;
     rounds = node.runtime().rounds("pipelines", this);
-    this.factory = new RunFactory(node, alerts);
+    this.factory = new RunFactory(node, () -> pipelines, alerts);
     this.setAside = new SetAsideQueues(factory.queueDirectory());
   }
 
-  /** Begins to follow policy. A node that has never had a pipeline starts no thread. */
-  void start() {
+  /**
+   * Begins to follow policy. A node that has never had a pipeline starts no thread.
+   *
+   * @param afterRound called for each pipeline in each round
+   */
+  void start(Consumer<LocalPipeline> afterRound) {
+    this.afterRound = afterRound;
     everUsed = Files.exists(factory.queueDirectory());
     var unused =
         PolicyWatcher.ofKinds(
@@ -117,6 +124,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
           Optional.ofNullable(old.devices).ifPresent(DeviceKeeper::deleteFile);
           Optional.ofNullable(old.session).ifPresent(SessionKeeper::deleteFile);
           old.scene.deleteFile();
+          old.pin.deleteFile();
         }
       }
     }
@@ -219,10 +227,24 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       Optional<SceneNotes> scene = pipeline.scene.onRound(now, claim != null);
       Optional<SessionNotes> session =
           Optional.ofNullable(pipeline.session).map(SessionKeeper::onRound);
+      Optional<CameraPin> pin =
+          pipeline.pin.onRound(now, pipeline.spec, candidates, node.id(), claim != null);
+      if (!stopping) {
+        afterRound.accept(pipeline);
+      }
+      boolean moving =
+          !stopping && pipeline.hasStrandedMessages() && pipeline.moveObstacle().isEmpty();
       for (NodeId peer : candidates) {
-        if (claim != null && !peer.equals(node.id())) {
-          PipelineClaims.Builder toPeer =
-              claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
+        if (peer.equals(node.id()) || (claim == null && !moving && pin.isEmpty())) {
+          continue;
+        }
+        PipelineClaims.Builder toPeer =
+            claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
+        pin.ifPresent(known -> toPeer.putPins(pipeline.spec.name(), known));
+        if (moving) {
+          toPeer.addMoving(pipeline.spec.name());
+        }
+        if (claim != null) {
           toPeer.putByPipeline(pipeline.spec.name(), claim);
           serials.ifPresent(notes -> toPeer.putSerials(pipeline.spec.name(), notes));
           devices.ifPresent(notes -> toPeer.putDevices(pipeline.spec.name(), notes));
@@ -249,11 +271,29 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     var unused =
         rounds.submit(
             () -> {
+              claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
+              claims.getMovingList().forEach(name -> onMoving(from, name));
               claims
                   .getByPipelineMap()
                   .forEach((name, claim) -> onClaim(from, name, claim, claims));
               return true;
             });
+  }
+
+  /** A node of the pipeline's former site can give a first pin, but cannot replace one. */
+  private void onPin(NodeId from, String name, CameraPin pin) {
+    LocalPipeline pipeline = pipelines.get(name);
+    if (pipeline != null && sites.objectionToRights(pipeline.spec, from).isEmpty()) {
+      pipeline.pin.onPin(pipeline.spec, pin, sites.mayHaveRun(pipeline.spec, from));
+    }
+  }
+
+  private void onMoving(NodeId from, String name) {
+    LocalPipeline pipeline = pipelines.get(name);
+    if (pipeline != null
+        && sites.objectionToResults(pipeline.spec, from, node.enrolled()).isEmpty()) {
+      pipeline.expectOlderMessages();
+    }
   }
 
   private void onClaim(NodeId from, String name, Claim claim, PipelineClaims all) {

@@ -19,6 +19,8 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
   public MetricSnapshots collect() {
     var owned = gauge("owned", "1 if this node runs the pipeline");
     var lag = gauge("lag_seconds", "Time from the arrival of an input to its result");
+    var messages =
+        gauge("messages_queued", "MQTT messages that wait on this node's disk for the models");
     var queued = gauge("sink_queued", "Results that wait on this node's disk");
     var refused =
         gauge("sink_refused", "Results that the receiver refused, and that are set aside");
@@ -29,8 +31,11 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
       Labels pipeline = Labels.of("pipeline", info.getName());
       boolean owner = !info.getOwner().isEmpty();
       // Most nodes of a mesh have no part in a pipeline.
-      if (owner || info.getInputsMap().values().stream().anyMatch(count -> count > 0)) {
+      if (owner
+          || info.getQueuedMessages() > 0
+          || info.getInputsMap().values().stream().anyMatch(count -> count > 0)) {
         set(owned, pipeline, owner ? 1 : 0);
+        set(messages, pipeline, (double) info.getQueuedMessages());
         set(lag, pipeline, info.getLagMillis() / 1e3);
         info.getInputsMap().forEach((outcome, count) -> count(inputs, pipeline, outcome, count));
         info.getEscalationsMap()
@@ -47,6 +52,7 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
     return MetricSnapshots.of(
         owned.build(),
         lag.build(),
+        messages.build(),
         queued.build(),
         refused.build(),
         inputs.build(),

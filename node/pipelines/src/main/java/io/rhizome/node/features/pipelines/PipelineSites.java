@@ -17,8 +17,11 @@ import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.placement.PlacementNode;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -104,6 +107,18 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   private Stream<Member> atSite(PipelineSpec spec) {
     return membership.get().members().values().stream()
         .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()));
+  }
+
+  /** Returns why policy keeps a pipeline's data from a node. A step may call another pipeline. */
+  Optional<String> objectionToData(
+      PipelineSpec spec, Map<String, LocalPipeline> pipelines, NodeId node) {
+    Set<String> used = new TreeSet<>(spec.models());
+    used.add(spec.name());
+    spec.models().stream()
+        .map(model -> pipelines.get(names.current(model, 0).model()))
+        .filter(Objects::nonNull)
+        .forEach(called -> used.addAll(called.spec.models()));
+    return objectionToRights(spec, node).or(() -> objectionToShow(used, spec.tenant(), node));
   }
 
   /**

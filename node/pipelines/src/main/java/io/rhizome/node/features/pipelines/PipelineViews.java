@@ -20,11 +20,8 @@ import io.rhizome.v1.TailPipelineResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -157,6 +154,7 @@ final class PipelineViews {
     for (PipelineInfo part : parts) {
       if (part.getOwner().isEmpty()) {
         merged.addAllFaults(part.getFaultsList());
+        merged.setQueuedMessages(merged.getQueuedMessages() + part.getQueuedMessages());
         part.getSinksList().stream()
             .filter(sink -> sink.getQueued() > 0 || !sink.getFault().isEmpty())
             .forEach(merged::addSinks);
@@ -213,16 +211,7 @@ final class PipelineViews {
 
   /** Throws unless policy allows a pipeline's data at a node. */
   void requireAllowedAt(PipelineSpec spec, NodeId node) {
-    Set<String> used = new TreeSet<>(spec.models());
-    used.add(spec.name());
-    spec.models().stream()
-        .map(model -> pipelines.get().get(sites.names().current(model, 0).model()))
-        .filter(Objects::nonNull)
-        .forEach(called -> used.addAll(called.spec.models()));
-    Optional<String> objection =
-        sites
-            .objectionToRights(spec, node)
-            .or(() -> sites.objectionToShow(used, spec.tenant(), node));
+    Optional<String> objection = sites.objectionToData(spec, pipelines.get(), node);
     if (objection.isPresent()) {
       throw Status.PERMISSION_DENIED
           .withDescription(

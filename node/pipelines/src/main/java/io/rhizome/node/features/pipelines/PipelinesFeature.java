@@ -76,7 +76,7 @@ public final class PipelinesFeature implements Feature {
 
   @Override
   public void start() {
-    driver.start();
+    driver.start(handover::moveMessages);
   }
 
   @Override

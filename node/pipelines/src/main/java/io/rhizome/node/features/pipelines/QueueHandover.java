@@ -9,13 +9,17 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.mesh.v1.QueuedResults;
 import io.rhizome.mesh.v1.QueuedResultsTaken;
+import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.v1.Backlog;
+import io.rhizome.v1.BacklogOrBuilder;
 import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.HandOverRequest;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -35,13 +39,18 @@ import org.jspecify.annotations.Nullable;
  * Moves the queued results of a node that retires, and takes those of others. Results go only to a
  * node that may run their pipeline, because another may not reach the sinks or know their secrets.
  * A batch leaves its queue once the other node has it on disk. The sinks deliver meanwhile, so a
- * result may arrive twice, with the same id. Thread-safe; the work runs on the driver's thread.
+ * result may arrive twice, with the same id. Queued messages take the same way to their pipeline's
+ * owner, whenever that is another node. Thread-safe; the work runs on the driver's thread.
  */
 final class QueueHandover {
   /** The sources start again after this time without a call, as when a command was interrupted. */
   private static final Duration HOLD_TIME = Duration.ofMinutes(1);
 
   private static final Duration BATCH_LIMIT = Duration.ofSeconds(20);
+
+  /** Messages wait this long for an owner, before any heir will do for a node that retires. */
+  private static final Duration OWNER_WAIT = Duration.ofSeconds(15);
+
   private static final int BATCH_RESULTS = 1_024;
   private static final long BATCH_BYTES = 256 << 10;
 
@@ -51,9 +60,10 @@ final class QueueHandover {
   private final PipelineViews views;
   private final BacklogSurvey survey;
 
-  /** The queues with a batch on its way, and the last failure of each, by {@link #key}. */
+  /** The queues with a batch on its way, by {@link #key}. */
   private final Set<String> moving = new HashSet<>();
 
+  /** The last failure of each sink's queue, by {@link #key}. */
   private final Map<String, String> obstacles = new HashMap<>();
 
   QueueHandover(
@@ -91,17 +101,45 @@ final class QueueHandover {
       }
       for (SinkQueue queue : pipeline.queues()) {
         if (queue.size() > 0 && moving.add(key(spec.name(), queue.spec().name()))) {
-          new Move(pipeline, queue, heirs).sendBatch();
+          new ResultMove(pipeline, queue, heirs).sendBatch();
         }
       }
     }
     for (Backlog.Builder backlog : left.getBacklogsBuilderList()) {
-      backlog.setObstacle(
-          backlog.getSetAside()
-              ? "policy has no such sink; see `rhizome status`"
-              : obstacles.getOrDefault(key(backlog.getPipeline(), backlog.getSink()), ""));
+      backlog.setObstacle(obstacleOf(backlog));
     }
     return left.build();
+  }
+
+  private String obstacleOf(BacklogOrBuilder backlog) {
+    if (backlog.getSetAside()) {
+      return "policy has no such sink; see `rhizome status`";
+    }
+    return BacklogLosses.isOfMessages(backlog.getSink())
+        ? views.find(backlog.getPipeline()).moveObstacle()
+        : obstacles.getOrDefault(key(backlog.getPipeline(), backlog.getSink()), "");
+  }
+
+  /** Begins to move the messages of a pipeline that this node does not run. Call it each round. */
+  void moveMessages(LocalPipeline pipeline) {
+    long now = node.runtime().nanos();
+    boolean overdue = pipeline.strandedNanos(now) >= OWNER_WAIT.toNanos();
+    if (!pipeline.hasStrandedMessages()) {
+      return;
+    }
+    List<NodeId> heirs = new ArrayList<>(pipeline.flowingPeer(now).stream().toList());
+    if (heirs.isEmpty() && !overdue) {
+      return;
+    }
+    if (driver.holdsSources() && overdue) {
+      heirs(pipeline.spec).stream().filter(heir -> !heirs.contains(heir)).forEach(heirs::add);
+    } else if (heirs.isEmpty()) {
+      pipeline.setMoveObstacle("no node at its site is known to read the broker");
+      return;
+    }
+    if (moving.add(key(pipeline.spec.name(), BacklogLosses.OWN_MESSAGES))) {
+      new MessageMove(pipeline, heirs).sendBatch();
+    }
   }
 
   private static String key(String pipeline, String sink) {
@@ -116,30 +154,86 @@ final class QueueHandover {
         .toList();
   }
 
-  /** One attempt to empty a queue. It goes on to the next heir when one fails. */
-  private final class Move {
-    private final LocalPipeline pipeline;
-    private final SinkQueue queue;
-    private final String key;
-    private final Deque<NodeId> heirs;
-    private final List<String> refusals = new ArrayList<>();
+  /** The oldest records of a queue, and their removal. */
+  private record Batch(List<byte[]> records, Closeable removal) {}
 
-    Move(LocalPipeline pipeline, SinkQueue queue, List<NodeId> heirs) {
-      this.pipeline = pipeline;
+  private final class ResultMove extends Move {
+    private final SinkQueue queue;
+
+    ResultMove(LocalPipeline pipeline, SinkQueue queue, List<NodeId> heirs) {
+      super(pipeline, queue.spec().name(), heirs);
       this.queue = queue;
-      this.key = key(pipeline.spec.name(), queue.spec().name());
-      this.heirs = new ArrayDeque<>(heirs);
     }
 
-    /** False after a change of the document, whose new queue owns the files. */
-    private boolean isCurrent() {
+    @Override
+    boolean isCurrent() {
       return driver.holdsSources() && pipeline.queues().contains(queue);
     }
 
+    @Override
+    Batch read() throws IOException {
+      SinkQueue.Batch batch = queue.read(BATCH_RESULTS, BATCH_BYTES);
+      return new Batch(batch.results(), () -> queue.remove(batch));
+    }
+
+    @Override
+    void setObstacle(String reason) {
+      obstacles.put(key, reason);
+    }
+  }
+
+  private final class MessageMove extends Move {
+    MessageMove(LocalPipeline pipeline, List<NodeId> heirs) {
+      super(pipeline, BacklogLosses.OWN_MESSAGES, heirs);
+    }
+
+    @Override
+    boolean isCurrent() {
+      return pipeline.equals(driver.pipelines().get(pipeline.spec.name()))
+          && pipeline.hasStrandedMessages();
+    }
+
+    @Override
+    Batch read() throws IOException {
+      DiskQueue queue = pipeline.openMessages().oldest();
+      List<DiskQueue.Entry> entries = queue.peek(BATCH_RESULTS, BATCH_BYTES);
+      return new Batch(
+          entries.stream().map(DiskQueue.Entry::content).toList(),
+          () -> queue.acknowledge(entries.get(entries.size() - 1).sequence()));
+    }
+
+    @Override
+    void setObstacle(String reason) {
+      pipeline.setMoveObstacle(reason);
+    }
+  }
+
+  /** One attempt to empty a queue. It goes on to the next heir when one fails. */
+  private abstract class Move {
+    final LocalPipeline pipeline;
+    final String key;
+    private final String sink;
+    private final Deque<NodeId> heirs;
+    private final List<String> refusals = new ArrayList<>();
+
+    Move(LocalPipeline pipeline, String sink, List<NodeId> heirs) {
+      this.pipeline = pipeline;
+      this.sink = sink;
+      this.key = key(pipeline.spec.name(), sink);
+      this.heirs = new ArrayDeque<>(heirs);
+    }
+
+    /** False once the queue is to stay, or a changed document's new queue owns the files. */
+    abstract boolean isCurrent();
+
+    abstract Batch read() throws IOException;
+
+    /** Notes why the queue does not move; empty if it does. */
+    abstract void setObstacle(String reason);
+
     void sendBatch() {
       if (heirs.isEmpty()) {
-        obstacles.put(
-            key,
+        setObstacle(
             refusals.isEmpty()
                 ? "no other node that is up may run the pipeline"
                 : String.join("; ", refusals));
@@ -147,17 +241,15 @@ final class QueueHandover {
         return;
       }
       try {
-        SinkQueue.Batch batch = queue.read(BATCH_RESULTS, BATCH_BYTES);
-        if (batch.results().isEmpty()) {
+        Batch batch = read();
+        if (batch.records().isEmpty()) {
           moving.remove(key);
           return;
         }
         views.requireAllowedAt(pipeline.spec, heirs.getFirst());
         QueuedResults.Builder results =
-            QueuedResults.newBuilder()
-                .setPipeline(pipeline.spec.name())
-                .setSink(queue.spec().name());
-        batch.results().forEach(result -> results.addResults(ByteString.copyFrom(result)));
+            QueuedResults.newBuilder().setPipeline(pipeline.spec.name()).setSink(sink);
+        batch.records().forEach(result -> results.addResults(ByteString.copyFrom(result)));
         var unused =
             node.peers()
                 .call(
@@ -171,15 +263,15 @@ final class QueueHandover {
       }
     }
 
-    private void onAnswer(SinkQueue.Batch batch, @Nullable Throwable failure) {
+    private void onAnswer(Batch batch, @Nullable Throwable failure) {
       if (!isCurrent()) {
         moving.remove(key);
       } else if (failure != null) {
         tryNextHeir(failure);
       } else {
         try {
-          queue.remove(batch);
-          obstacles.remove(key);
+          batch.removal().close();
+          setObstacle("");
           sendBatch();
         } catch (IOException e) {
           tryNextHeir(e);
@@ -198,7 +290,7 @@ final class QueueHandover {
     }
   }
 
-  /** Forces another node's results to this node's queue. */
+  /** Forces another node's results or messages to this node's queue. */
   CompletableFuture<QueuedResultsTaken> take(QueuedResults results, NodeId sender) {
     return driver.thread().submit(() -> append(results, sender));
   }
@@ -216,11 +308,17 @@ final class QueueHandover {
     if (objection.isPresent()) {
       throw refusal("it takes no results from " + objection.get());
     }
+    List<byte[]> records = results.getResultsList().stream().map(ByteString::toByteArray).toList();
     try {
-      pipeline
-          .openQueue(results.getSink())
-          .orElseThrow(() -> refusal("its policy has no such sink"))
-          .appendAll(results.getResultsList().stream().map(ByteString::toByteArray).toList());
+      if (BacklogLosses.isOfMessages(results.getSink()) && pipeline.spec.readsBroker()) {
+        pipeline.expectOlderMessages();
+        pipeline.openMessages().addMoved(records);
+      } else {
+        pipeline
+            .openQueue(results.getSink())
+            .orElseThrow(() -> refusal("its policy has no such sink"))
+            .appendAll(records);
+      }
     } catch (IOException e) {
       throw refusal(String.valueOf(e.getMessage()));
     }

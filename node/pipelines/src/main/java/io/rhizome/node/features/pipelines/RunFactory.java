@@ -8,15 +8,16 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
-import io.rhizome.node.features.pipelines.mqtt.MessageIds;
 import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.node.features.pipelines.objects.ObjectWatch;
 import io.rhizome.node.features.pipelines.sinks.Outlets;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
 import io.rhizome.node.features.pipelines.sinks.StatePublisher;
+import io.rhizome.node.features.pipelines.sources.CameraPins;
 import io.rhizome.node.features.pipelines.sources.Frame;
 import io.rhizome.node.features.pipelines.sources.InputMemory;
 import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.sources.MessageQueues;
 import io.rhizome.node.features.pipelines.sources.MqttSource;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.sources.VideoSource;
@@ -29,12 +30,15 @@ import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.ingress.RequestHints;
 import io.rhizome.node.request.ingress.Sender;
 import io.rhizome.node.request.serving.reply.ErrorCode;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the parts of a pipeline to this node. */
@@ -48,9 +52,14 @@ final class RunFactory {
   private final PipelineSites sites;
   private final IngressCalls.Dependencies calls;
 
+  private final Supplier<Map<String, LocalPipeline>> pipelines;
   private final Consumer<Sighting> alerts;
 
-  RunFactory(PipelinesContext node, Consumer<Sighting> alerts) {
+  RunFactory(
+      PipelinesContext node,
+      Supplier<Map<String, LocalPipeline>> pipelines,
+      Consumer<Sighting> alerts) {
+    this.pipelines = pipelines;
     this.alerts = alerts;
     this.node = node;
     Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
@@ -87,6 +96,19 @@ final class RunFactory {
 
   SinkQueues sinks(PipelineSpec spec) {
     return new SinkQueues(spec, queueDirectory().resolve(spec.name()), outlets);
+  }
+
+  /** Opens the queues of a pipeline's messages. Blocks. */
+  MessageQueues messages(PipelineSpec spec) throws IOException {
+    return new MessageQueues(
+        queueDirectory().resolve(spec.name()),
+        MessageQueues.MAX_BYTES,
+        () -> sites.objectionToData(spec, pipelines.get(), node.id()),
+        runtime()::nanos);
+  }
+
+  PinKeeper pin(PipelineSpec spec) {
+    return new PinKeeper(node.state().in("camera-pins"), spec.name(), node.blocking());
   }
 
   MessageIdKeeper messageIds(PipelineSpec spec, long nowNanos) {
@@ -150,24 +172,15 @@ final class RunFactory {
     return node.enrolled().current().mesh().orElse("") + "/" + spec.name();
   }
 
-  InputSource source(PipelineSpec spec, MessageIds ids, @Nullable SessionKeeper session) {
-    String identity = identityOf(spec);
-    return spec.source() instanceof PipelineSpec.Subscription topic
-        ? new MqttSource(
-            identity,
-            topic,
-            outlets.brokers(),
-            ids,
-            Objects.requireNonNull(session).watch,
-            memory,
-            node.runtime())
-        : new VideoSource(
-            identity,
-            (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
-            node.statePath("videos").toAbsolutePath(),
-            node.secrets(),
-            memory,
-            node.runtime());
+  InputSource source(
+      PipelineSpec spec, PipelineSpec.Subscription topic, MqttSource.Session session) {
+    return new MqttSource(identityOf(spec), topic, outlets.brokers(), session, memory, runtime());
+  }
+
+  InputSource source(PipelineSpec spec, PipelineSpec.Video video, CameraPins pins) {
+    Path videos = node.statePath("videos").toAbsolutePath();
+    return new VideoSource(
+        identityOf(spec), video, videos, node.secrets(), pins, memory, runtime());
   }
 
   /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */

@@ -7,6 +7,7 @@ import io.rhizome.node.features.pipelines.Ownership.Health;
 import io.rhizome.node.features.pipelines.sources.InputSource;
 import io.rhizome.node.features.pipelines.sources.RefusedLoginException;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
+import io.rhizome.node.features.pipelines.sources.UntrustedCameraException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
@@ -15,12 +16,14 @@ import java.util.Optional;
 final class SourceReader implements InputSource.Receiver, AutoCloseable {
   private static final long RETRY_MILLIS = 2_000;
 
+  private final String pipeline;
   private final InputSource source;
   private final PipelineRun run;
   private final PipelineStats stats;
   private final WorkerThread thread;
   private volatile Health health = Health.CONNECTING;
   private volatile String fault = "";
+  private volatile String remedy = "";
   private volatile boolean ended;
 
   SourceReader(
@@ -29,6 +32,7 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
       PipelineRun run,
       PipelineStats stats,
       NodeRuntime runtime) {
+    this.pipeline = pipeline;
     this.source = source;
     this.run = run;
     this.stats = stats;
@@ -43,6 +47,7 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
         ended = true;
       } catch (RefusedLoginException e) {
         fault = String.valueOf(e.getMessage());
+        remedy = "";
         health = Health.REFUSED;
         run.onSourceFailed(fault);
         e.awaitNextAttempt();
@@ -51,6 +56,7 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
         Thread.sleep(RETRY_MILLIS);
       } catch (IOException | RuntimeException e) {
         fault = Objects.requireNonNullElse(e.getMessage(), e.toString());
+        remedy = e instanceof UntrustedCameraException camera ? camera.remedy(pipeline) : "";
         run.onSourceFailed(fault);
         health = Health.FAILED;
         Thread.sleep(RETRY_MILLIS);
@@ -99,6 +105,11 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
   /** The cause of the latest failure. */
   String fault() {
     return fault;
+  }
+
+  /** The remedy for {@link #fault}; empty unless it has one of its own. */
+  String remedy() {
+    return remedy;
   }
 
   boolean hasEnded() {

@@ -69,7 +69,9 @@ record Packets(boolean version5) {
         .writeByte(login | willFlags | cleanStart)
         .writeShort(KEEP_ALIVE_SECONDS);
     if (version5 && persistent) {
-      body.writeByte(1 + Integer.BYTES).writeByte(SESSION_EXPIRY).writeInt((int) NEVER_EXPIRES);
+      body.writeByte(1 + Integer.BYTES + 1 + Short.BYTES);
+      body.writeByte(SESSION_EXPIRY).writeInt((int) NEVER_EXPIRES);
+      body.writeByte(RECEIVE_MAXIMUM).writeShort(Subscriber.MAX_UNACKNOWLEDGED);
     } else {
       writeNoProperties(body);
     }

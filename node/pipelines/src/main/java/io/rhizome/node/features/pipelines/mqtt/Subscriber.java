@@ -3,6 +3,12 @@ package io.rhizome.node.features.pipelines.mqtt;
 
 /** Takes the messages of a connection, in order and on its event loop. No method may block. */
 public interface Subscriber {
+  /**
+   * The messages that a broker of MQTT 5 may send ahead of their acknowledgements. Mosquitto sends
+   * only 20 unless it is told, so a burst would overflow its queue before the node sees it.
+   */
+  int MAX_UNACKNOWLEDGED = 2_000;
+
   /** The treatment of a payload that is about to arrive. */
   enum Intake {
     READ,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
+import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.store.FileTrees;
 import io.rhizome.v1.Backlog;
@@ -36,6 +37,10 @@ public final class SetAsideQueues {
     for (PipelineSpec pipeline : pipelines) {
       inUse.add(directory.resolve(pipeline.name()));
       pipeline.sinks().forEach(sink -> inUse.add(directoryOf(pipeline.name(), sink.name())));
+      if (pipeline.readsBroker()) {
+        inUse.add(directoryOf(pipeline.name(), BacklogLosses.OWN_MESSAGES));
+        inUse.add(directoryOf(pipeline.name(), BacklogLosses.MOVED_MESSAGES));
+      }
     }
     List<Backlog> found = new ArrayList<>();
     for (Path pipeline : SinkQueues.directoriesIn(directory)) {
@@ -78,14 +83,14 @@ public final class SetAsideQueues {
   public void discard(Backlog backlog) throws IOException {
     FileTrees.delete(directoryOf(backlog.getPipeline(), backlog.getSink()));
     backlogs = backlogs.stream().filter(other -> !other.equals(backlog)).toList();
-    log.info(
-        "discarded {} results for sink {} of pipeline {}",
-        backlog.getResults(),
-        backlog.getSink(),
-        backlog.getPipeline());
+    log.info("discarded {} {}", backlog.getResults(), BacklogLosses.describeContent(backlog));
   }
 
   public static String describe(Backlog backlog) {
+    if (BacklogLosses.isOfMessages(backlog.getSink())) {
+      return "%d messages are set aside, because policy has no pipeline %s that reads a broker"
+          .formatted(backlog.getResults(), backlog.getPipeline());
+    }
     return "%d results are set aside, because policy has no sink %s of pipeline %s"
         .formatted(backlog.getResults(), backlog.getSink(), backlog.getPipeline());
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sources;
 
+import io.rhizome.mesh.v1.CameraPin;
 import io.rhizome.node.base.outbound.Authorities;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec.CameraTrust;
@@ -21,19 +22,19 @@ import java.security.cert.X509Certificate;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Carries one connection from {@code ffmpeg} on loopback to an {@code rtsps://} camera whose
- * certificate was verified. Old releases of ffmpeg cannot verify a camera, and none can pin one.
- * One thread opens it; {@link #close} is thread-safe.
+ * certificate was verified, or is the pinned one. Old releases of ffmpeg cannot verify a camera,
+ * and none can pin one. One thread opens it; {@link #close} is thread-safe.
  */
 final class CameraRelay implements AutoCloseable {
-  private static final int PORT = 322;
+  static final int PORT = 322;
   private static final int CONNECT_MILLIS = 5_000;
   private static final int BUFFER_BYTES = 16 << 10;
 
@@ -47,7 +48,7 @@ final class CameraRelay implements AutoCloseable {
   }
 
   /** Connects to the camera and verifies it. Returns the host and port for ffmpeg. Blocks. */
-  String open(URI url, CameraTrust trust) throws IOException {
+  String open(URI url, CameraTrust trust, CameraPins pins) throws IOException {
     ServerAddress server = ServerAddress.of(url, PORT).orElseThrow();
     InetSocketAddress address = new InetSocketAddress(server.host(), server.port());
     if (address.isUnresolved()) {
@@ -56,7 +57,10 @@ final class CameraRelay implements AutoCloseable {
     camera.connect(address, CONNECT_MILLIS);
     camera.setTcpNoDelay(true);
     camera.setSoTimeout(CONNECT_MILLIS);
-    SSLSocket tls = handshake(server, trust);
+    CertificateCheck check = new CertificateCheck(trust);
+    SSLSocket tls = handshake(server, check);
+    // Only a finished handshake proves that the camera has the certificate's key.
+    check.requireTrusted(CameraPins.cameraOf(url), pins);
     camera.setSoTimeout(0);
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1);
     threads.newThread(() -> relay(tls)).start();
@@ -64,28 +68,20 @@ final class CameraRelay implements AutoCloseable {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + listener.getLocalPort();
   }
 
-  private SSLSocket handshake(ServerAddress server, CameraTrust trust) throws IOException {
-    CertificateCheck check = new CertificateCheck(trust);
+  private SSLSocket handshake(ServerAddress server, CertificateCheck check) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {check}, null);
       SSLSocket tls =
           (SSLSocket)
               context.getSocketFactory().createSocket(camera, server.host(), server.port(), true);
-      if (trust.fingerprint().isEmpty()) {
-        SSLParameters parameters = tls.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        tls.setSSLParameters(parameters);
-      }
+      SSLParameters parameters = tls.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      tls.setSSLParameters(parameters);
       tls.startHandshake();
       return tls;
     } catch (GeneralSecurityException | IOException e) {
-      throw new IOException(
-          e.getCause() instanceof CertificateException && !check.shown.isEmpty()
-              ? "the camera's certificate is not trusted (%s). If it is the right one, set source.fingerprint to %s"
-                  .formatted(rootMessage(e), check.shown)
-              : "TLS to the camera fails: " + e.getMessage(),
-          e);
+      throw new IOException("TLS to the camera fails: " + e.getMessage(), e);
     }
   }
 
@@ -132,32 +128,91 @@ final class CameraRelay implements AutoCloseable {
     }
   }
 
-  /** Accepts the pinned certificate, or else one that the authorities have signed. */
-  private static final class CertificateCheck implements X509TrustManager {
-    private final String pinned;
-    private final @Nullable X509TrustManager authorities;
+  /**
+   * Notes the certificate during the handshake, and judges it afterwards. Nothing is sent to the
+   * camera in between.
+   */
+  private static final class CertificateCheck extends X509ExtendedTrustManager {
+    private final CameraTrust trust;
+    private final X509ExtendedTrustManager authorities;
 
     /** The fingerprint of the camera's certificate; empty until it has shown one. */
     private String shown = "";
 
+    /** The reason why no authority vouches for the certificate; empty if one does. */
+    private String unsigned = "it has shown none";
+
     CertificateCheck(CameraTrust trust) throws IOException {
-      pinned = trust.fingerprint();
+      this.trust = trust;
       authorities =
-          pinned.isEmpty()
-              ? (X509TrustManager)
-                  Authorities.shared().trustManagers(trust.ca()).getTrustManagers()[0]
-              : null;
+          (X509ExtendedTrustManager)
+              Authorities.shared().trustManagers(trust.ca()).getTrustManagers()[0];
+    }
+
+    void requireTrusted(String camera, CameraPins pins) throws UntrustedCameraException {
+      String objection = unsigned;
+      if (!trust.fingerprint().isEmpty()) {
+        objection =
+            shown.equals(trust.fingerprint()) ? "" : "it is not the one in source.fingerprint";
+      } else if (trust.pinsAtFirstSight() && !shown.isEmpty()) {
+        CameraPin pin =
+            pins.pinIfAbsent(
+                CameraPin.newBuilder()
+                    .setCamera(camera)
+                    .setFingerprint(shown)
+                    .setSigned(unsigned.isEmpty())
+                    .build());
+        boolean renewed = pin.getSigned() && unsigned.isEmpty();
+        objection =
+            renewed || shown.equals(pin.getFingerprint())
+                ? ""
+                : "it is not the one that was pinned at first sight";
+      }
+      if (!objection.isEmpty()) {
+        throw new UntrustedCameraException(objection, shown);
+      }
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+        throws CertificateException {
+      String fingerprint =
+          HexFormat.of().formatHex(Digest.newSha256().digest(chain[0].getEncoded()));
+      if (!shown.isEmpty() && !shown.equals(fingerprint)) {
+        throw new CertificateException("the camera changed its certificate within a connection");
+      }
+      shown = fingerprint;
+      try {
+        authorities.checkServerTrusted(chain, type, socket);
+        unsigned = "";
+      } catch (CertificateException | RuntimeException e) {
+        // A machine without any authorities causes an unchecked exception.
+        unsigned = rootMessage(e);
+      }
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+        throws CertificateException {
+      checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      shown = HexFormat.of().formatHex(Digest.newSha256().digest(chain[0].getEncoded()));
-      if (authorities != null) {
-        authorities.checkServerTrusted(chain, type);
-      } else if (!shown.equals(pinned)) {
-        throw new CertificateException("it is not the one in source.fingerprint");
-      }
+      throw new CertificateException("the relay checks only the certificates of sockets");
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+        throws CertificateException {
+      checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+        throws CertificateException {
+      checkClientTrusted(chain, type);
     }
 
     @Override
@@ -168,7 +223,7 @@ final class CameraRelay implements AutoCloseable {
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-      return authorities == null ? new X509Certificate[0] : authorities.getAcceptedIssuers();
+      return authorities.getAcceptedIssuers();
     }
   }
 }

@@ -64,6 +64,20 @@ public final class InputMemory {
       }
     }
 
+    /** True if the source may read one more input, whose size it does not know yet. */
+    boolean hasRoom() {
+      synchronized (InputMemory.this) {
+        return ownBytes == 0 || (heldBytes < limitBytes && ownBytes < limitBytes / 2);
+      }
+    }
+
+    /** Counts an input that was read after {@link #hasRoom}. */
+    void holdAnyway(int contentBytes) {
+      synchronized (InputMemory.this) {
+        add(OVERHEAD_BYTES + (long) contentBytes);
+      }
+    }
+
     /** Like {@link #tryHold}, but blocks until there is room. */
     void hold(int contentBytes) throws InterruptedException {
       synchronized (InputMemory.this) {

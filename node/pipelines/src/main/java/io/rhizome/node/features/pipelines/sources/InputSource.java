@@ -9,7 +9,7 @@ public interface InputSource extends AutoCloseable {
   /** A fault, as a clause about the pipeline, and its remedy. */
   record Shortfall(String fault, String remedy) {}
 
-  /** Takes what a source reads, on the reading thread. */
+  /** Takes what a source reads, on the source's threads. */
   interface Receiver {
     /** Called when the source has begun to work. */
     void onFlowing();
@@ -38,7 +38,7 @@ public interface InputSource extends AutoCloseable {
 
   /**
    * Releases the memory of all inputs, and ends a read that an interrupt does not end. Thread-safe;
-   * does not block.
+   * may block on the disk.
    */
   @Override
   void close();

@@ -43,6 +43,9 @@ public record SourceInput(
   /** The mark of a message that the broker had stored before the subscription. */
   static final String RETAINED = "retained";
 
+  /** The mark of a message that a former owner had queued, and that newer ones have passed. */
+  static final String LATE = "late";
+
   private static final int ID_BYTES = 16;
 
   /** Creates a message that was read whole. */
@@ -81,6 +84,11 @@ public record SourceInput(
 
   public boolean isRetained() {
     return marks.has(RETAINED);
+  }
+
+  /** True for a message that says nothing about the present state of its device. */
+  public boolean isOutdated() {
+    return isRetained() || marks.has(LATE);
   }
 
   /** True for a frame, and for a message that is an image. */

@@ -40,6 +40,7 @@ public final class VideoSource implements InputSource {
   private final Video video;
   private final Path videos;
   private final NodeSecrets secrets;
+  private final CameraPins pins;
   private final InputMemory.Share memory;
   private final NodeRuntime runtime;
   private final StreamWatch watch;
@@ -67,12 +68,14 @@ public final class VideoSource implements InputSource {
       Video video,
       Path videos,
       NodeSecrets secrets,
+      CameraPins pins,
       InputMemory memory,
       NodeRuntime runtime) {
     this.identity = identity;
     this.video = video;
     this.videos = videos;
     this.secrets = secrets;
+    this.pins = pins;
     this.runtime = runtime;
     this.memory = memory.newShare();
     watch = new StreamWatch(video.fps(), video.decoder());
@@ -100,10 +103,9 @@ public final class VideoSource implements InputSource {
     String stream = describeStream();
     String password = readPassword();
     URI camera = video.camera();
-    try (CameraRelay relay =
-        camera != null && video.trust().isVerified() ? new CameraRelay(runtime) : null) {
+    try (CameraRelay relay = video.checksCertificate() ? new CameraRelay(runtime) : null) {
       relaying = relay;
-      String via = relay == null || camera == null ? null : relay.open(camera, video.trust());
+      String via = relay == null || camera == null ? null : relay.open(camera, video.trust(), pins);
       try (FfmpegProcess process =
           new FfmpegProcess(
               new FfmpegCommand(video, password, watch.decoding(), via), videos, runtime)) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.rhizome.mesh.v1.CameraPin;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
@@ -23,6 +24,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,7 @@ class VideoSourceTest {
   @TempDir static Path dir;
 
   private final List<SourceInput> inputs = new ArrayList<>();
+  private final Map<String, CameraPin> pins = new HashMap<>();
   private int damaged;
   private String shortfall = "";
 
@@ -95,6 +98,7 @@ class VideoSourceTest {
             (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
             dir,
             new NodeSecrets(dir, Map.of(), DiskSeal.NONE),
+            shown -> pins.computeIfAbsent(shown.getCamera(), first -> shown),
             new InputMemory(8 << 20, 1 << 20),
             NodeRuntime.system())) {
       video.read(
@@ -326,7 +330,7 @@ class VideoSourceTest {
   }
 
   @Test
-  void aCertificateIsVerifiedOrPinnedIfTheDocumentAsks() throws Exception {
+  void aCertificateIsVerifiedOrPinned() throws Exception {
     run(
         Path.of(System.getProperty("java.home"), "bin", "keytool")
             + " -genkeypair -keyalg EC -alias camera -dname CN=camera -ext san=ip:127.0.0.1 -keystore keys.p12 -storepass secret");
@@ -355,8 +359,19 @@ class VideoSourceTest {
               source + "fingerprint: " + "ab".repeat(32),
               source.replace("127.0.0.1", "localhost") + ca)) {
         assertThatThrownBy(() -> read(refused, 1))
-            .hasMessageContaining("set source.fingerprint to " + fingerprint);
+            .hasMessageContaining("its SHA-256 is " + fingerprint);
       }
+      assertThat(pins.values()).extracting(CameraPin::getFingerprint).containsExactly(fingerprint);
+
+      // An authority had signed the pinned certificate, but none has signed this one.
+      pins.replaceAll(
+          (name, pin) -> pin.toBuilder().setFingerprint("ab".repeat(32)).setSigned(true).build());
+      assertThatThrownBy(() -> read(source + "fps: 5", 1))
+          .isInstanceOfSatisfying(
+              UntrustedCameraException.class,
+              e ->
+                  assertThat(e.remedy("p"))
+                      .contains("`rhizome pipeline trust p " + fingerprint + "`"));
     }
   }
 }

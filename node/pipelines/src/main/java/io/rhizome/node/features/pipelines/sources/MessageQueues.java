@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.sources;
+
+import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.queue.QueueLosses;
+import io.rhizome.node.core.resources.BacklogLosses;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The messages of one pipeline that wait on this node's disk. They outlast the node's time as the
+ * pipeline's owner. Those that a former owner has moved here are older than the node's own, so they
+ * have a queue of their own, and run first. Thread-safe.
+ */
+public final class MessageQueues {
+  /** The bound of each queue: about two million sensor readings. */
+  public static final long MAX_BYTES = 256 << 20;
+
+  /** A former owner announces its messages each second, until all have moved. */
+  private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** The messages that this node took from the broker. */
+  final DiskQueue own;
+
+  /** The messages that former owners took. */
+  final DiskQueue moved;
+
+  final QueueLosses losses;
+
+  private final Supplier<Optional<String>> objection;
+  private final LongSupplier nanos;
+  private volatile long expectedUntilNanos;
+
+  /** The reason why messages neither reach the disk nor leave it; empty if there is none. */
+  private volatile String obstacle = "";
+
+  /**
+   * Opens the queues of earlier runs. Blocks.
+   *
+   * @param directory the pipeline's directory, which has the queues of its sinks too
+   * @param objection returns the rule of policy that keeps the pipeline's data from this node
+   */
+  public MessageQueues(
+      Path directory, long maxBytes, Supplier<Optional<String>> objection, LongSupplier nanos)
+      throws IOException {
+    own = open(directory.resolve(BacklogLosses.OWN_MESSAGES), maxBytes);
+    moved = open(directory.resolve(BacklogLosses.MOVED_MESSAGES), maxBytes);
+    losses = new QueueLosses("messages", own, moved);
+    this.objection = objection;
+    this.nanos = nanos;
+    expectedUntilNanos = nanos.getAsLong();
+  }
+
+  private static DiskQueue open(Path directory, long maxBytes) throws IOException {
+    return DiskQueue.open(directory, maxBytes, DiskQueue.WhenFull.REFUSE);
+  }
+
+  /** The number of waiting messages. Does not block. */
+  public long size() {
+    return own.size() + moved.size();
+  }
+
+  /** The number of messages in damaged files. Does not block. */
+  public long damaged() {
+    return own.dropped() + moved.dropped();
+  }
+
+  /** Returns the queue with the oldest messages. */
+  public DiskQueue oldest() {
+    return moved.size() > 0 ? moved : own;
+  }
+
+  /** Forces a former owner's messages to disk, or throws and keeps none. Blocks. */
+  public void addMoved(List<byte[]> records) throws IOException {
+    expectOlder();
+    moved.append(records);
+  }
+
+  /** Holds this node's own messages back for a moment, because older ones are on their way. */
+  public void expectOlder() {
+    expectedUntilNanos = nanos.getAsLong() + ANNOUNCEMENT_NANOS;
+  }
+
+  public boolean expectsOlder() {
+    return nanos.getAsLong() - expectedUntilNanos < 0;
+  }
+
+  /** Forces messages to disk, and returns the sequence number of the first. Blocks. */
+  long addOwn(List<byte[]> records) throws IOException {
+    Optional<String> rule = objection.get();
+    if (rule.isPresent()) {
+      throw new IOException("policy keeps its data off this node's disk: " + rule.get());
+    }
+    return own.append(records);
+  }
+
+  void setObstacle(String reason) {
+    obstacle = reason;
+  }
+
+  /** Describes recent losses, and why the queue takes no messages. Does not block. */
+  public Optional<String> fault() {
+    String reason = obstacle;
+    String lost = losses.count() == 0 ? "" : losses.describe(nanos.getAsLong()).orElse("");
+    String both = lost.contains(reason) ? lost : lost.isEmpty() ? reason : reason + "; " + lost;
+    return Optional.of(both).filter(text -> !text.isEmpty());
+  }
+}

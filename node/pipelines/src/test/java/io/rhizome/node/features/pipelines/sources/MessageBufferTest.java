@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.sources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.mesh.v1.QueuedMessage;
+import io.rhizome.node.core.resources.BacklogLosses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class MessageBufferTest {
+  private static final long BOUND = 64 << 10;
+
+  @TempDir Path directory;
+
+  private final List<Integer> acknowledged = new ArrayList<>();
+  private Optional<String> rule = Optional.empty();
+  private MessageQueues queues;
+  private MessageBuffer buffer;
+  private long nanos;
+  private int next;
+  private int dropped;
+
+  @BeforeEach
+  void open() throws IOException {
+    queues = new MessageQueues(directory, BOUND, () -> rule, () -> nanos);
+    InputMemory.Share memory = new InputMemory(8 << 20, 1 << 20).newShare();
+    buffer = new MessageBuffer(queues, memory, () -> dropped++, () -> nanos, () -> 0);
+  }
+
+  private static QueuedMessage message(int number) {
+    return QueuedMessage.newBuilder()
+        .setId(Integer.toString(number))
+        .setPayload(ByteString.copyFromUtf8("reading"))
+        .setTimeMillis(number)
+        .build();
+  }
+
+  private void arrive(int count, boolean atMostOnce) {
+    List<MessageBuffer.Arrival> arrivals = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      int number = next++;
+      arrivals.add(
+          new MessageBuffer.Arrival(
+              message(number), nanos, atMostOnce, () -> {}, () -> acknowledged.add(number)));
+    }
+    buffer.add(arrivals);
+  }
+
+  private void pass(long timeNanos) {
+    nanos += timeNanos;
+    buffer.add(List.of());
+  }
+
+  /** Gives each message that may start its result, and returns their numbers. */
+  private List<Integer> runAll() {
+    List<Integer> numbers = new ArrayList<>();
+    for (SourceInput input = buffer.poll(); input != null; input = buffer.poll()) {
+      numbers.add(Integer.valueOf(input.id()));
+      input.acknowledge().run();
+    }
+    return numbers;
+  }
+
+  private static List<Integer> upTo(int end) {
+    return IntStream.range(0, end).boxed().toList();
+  }
+
+  @Test
+  void writesNothingWhileTheModelsKeepUp() {
+    for (int burst = 0; burst < 10; burst++) {
+      arrive(100, false);
+      assertThat(acknowledged).hasSize(100 * burst);
+      assertThat(runAll()).hasSize(100);
+      pass(MessageBuffer.PATIENCE_NANOS);
+    }
+    assertThat(acknowledged).isEqualTo(upTo(1_000));
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void storesACrowdWithTheMessageThatRunsAndStartsEachOnce() {
+    arrive(20, false);
+    SourceInput stuck = Objects.requireNonNull(buffer.poll());
+    pass(MessageBuffer.CROWD_NANOS);
+    assertThat(acknowledged).isEqualTo(upTo(20));
+    assertThat(queues.size()).isEqualTo(20);
+
+    stuck.acknowledge().run();
+    assertThat(runAll()).isEqualTo(upTo(20).subList(1, 20));
+    assertThat(queues.size()).isZero();
+
+    arrive(1, false);
+    assertThat(queues.size()).as("the models keep up again").isZero();
+    assertThat(runAll()).containsExactly(20);
+    assertThat(acknowledged).isEqualTo(upTo(21));
+  }
+
+  @Test
+  void aLoneMessageThatWaitsOutlastsACrash() throws IOException {
+    arrive(1, false);
+    assertThat(buffer.poll()).isNotNull();
+    pass(MessageBuffer.PATIENCE_NANOS);
+    assertThat(acknowledged).containsExactly(0);
+    open();
+    assertThat(runAll()).containsExactly(0);
+  }
+
+  @Test
+  void countsAndReportsWhatExceedsTheBound() {
+    for (int i = 0; i < 50; i++) {
+      arrive(100, false);
+      pass(MessageBuffer.CROWD_NANOS);
+    }
+    assertThat(dropped).isPositive();
+    assertThat(queues.fault().orElseThrow()).contains("lost " + dropped + " messages");
+    assertThat(runAll()).isSorted().hasSize(5_000 - dropped);
+    pass(Duration.ofMinutes(11).toNanos());
+    assertThat(queues.fault()).isEmpty();
+  }
+
+  @Test
+  void acknowledgesNothingThatTheDiskRefusesUntilTheBrokerWouldDropIt() throws IOException {
+    Path obstacle = Files.createFile(directory.resolve(BacklogLosses.OWN_MESSAGES));
+    arrive(MessageBuffer.MAX_IN_MEMORY, false);
+    pass(MessageBuffer.CROWD_NANOS);
+    assertThat(acknowledged).isEmpty();
+    assertThat(queues.fault().orElseThrow()).contains("cannot write");
+
+    arrive(5, false);
+    assertThat(dropped).isEqualTo(5);
+
+    Files.delete(obstacle);
+    pass(MessageBuffer.RETRY_NANOS);
+    assertThat(queues.size()).isEqualTo(MessageBuffer.MAX_IN_MEMORY);
+    assertThat(runAll()).isEqualTo(upTo(MessageBuffer.MAX_IN_MEMORY));
+  }
+
+  @Test
+  void keepsMessagesOffADiskThatPolicyExcludes() {
+    rule = Optional.of("residencyZones");
+    arrive(20, false);
+    pass(MessageBuffer.PATIENCE_NANOS);
+    assertThat(directory).isEmptyDirectory();
+    assertThat(acknowledged).isEmpty();
+    assertThat(queues.fault().orElseThrow()).contains("residencyZones");
+
+    assertThat(runAll()).isEqualTo(upTo(20));
+    pass(1);
+    assertThat(queues.fault()).isEmpty();
+  }
+
+  @Test
+  void aFormerOwnersMessagesRunFirstOrAreMarkedAsLate() throws IOException {
+    next = 10;
+    queues.expectOlder();
+    arrive(2, false);
+    queues.addMoved(List.of(message(0).toByteArray(), message(1).toByteArray()));
+    assertThat(runAll()).containsExactly(0, 1);
+    pass(Duration.ofSeconds(3).toNanos());
+    assertThat(runAll()).containsExactly(10, 11);
+
+    queues.addMoved(List.of(message(2).toByteArray()));
+    assertThat(Objects.requireNonNull(buffer.poll()).isOutdated()).isTrue();
+  }
+
+  @Test
+  void aStopKeepsTheMessagesThatNoBrokerSendsAgain() throws IOException {
+    arrive(2, true);
+    arrive(2, false);
+    buffer.close();
+    open();
+    assertThat(runAll()).containsExactly(0, 1);
+    assertThat(dropped).isZero();
+  }
+
+  @Test
+  void everyAcknowledgedMessageGetsItsResultInOrderThroughCrashes() throws IOException {
+    Random random = new Random(7);
+    Deque<SourceInput> running = new ArrayDeque<>();
+    int done = 0;
+    for (int step = 0; step < 2_000; step++) {
+      int event = random.nextInt(100);
+      if (event < 20) {
+        arrive(random.nextInt(3), false);
+      } else if (event < 25) {
+        pass(random.nextLong(MessageBuffer.PATIENCE_NANOS));
+      } else if (event < 60) {
+        Optional.ofNullable(running.size() < 5 ? buffer.poll() : null).ifPresent(running::add);
+      } else if (event == 99) {
+        running.clear();
+        next = acknowledged.size();
+        open();
+      } else if (!running.isEmpty()) {
+        int number = Integer.parseInt(running.element().id());
+        assertThat(number).as("step %d", step).isLessThanOrEqualTo(done);
+        done = Math.max(done, number + 1);
+        running.remove().acknowledge().run();
+      }
+    }
+    running.forEach(input -> input.acknowledge().run());
+    assertThat(runAll()).isSorted();
+    assertThat(acknowledged).isEqualTo(upTo(next));
+    assertThat(queues.size()).isZero();
+  }
+}
