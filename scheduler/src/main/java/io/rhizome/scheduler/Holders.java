@@ -135,6 +135,11 @@ public final class Holders {
     };
   }
 
+  /** True if no node has any version. */
+  public boolean isEmpty() {
+    return byVersion.isEmpty() && cold.isEmpty();
+  }
+
   /** The warm holders of each version, the current version first; random access, ordered by id. */
   public SortedMap<Long, List<NodeId>> byVersion() {
     return byVersion;

@@ -35,6 +35,7 @@ import io.rhizome.node.features.bundles.BundlesFeature;
 import io.rhizome.node.features.conflicts.ConflictsFeature;
 import io.rhizome.node.features.console.ConsoleFeature;
 import io.rhizome.node.features.decisions.DecisionsFeature;
+import io.rhizome.node.features.decisions.VersionsFeature;
 import io.rhizome.node.features.diagnosis.DiagnosisFeature;
 import io.rhizome.node.features.directory.DirectoryFeature;
 import io.rhizome.node.features.drift.DriftFeature;
@@ -258,6 +259,7 @@ public final class Node implements AutoCloseable {
     add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
+    add(new VersionsFeature(node, placement));
     add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
     add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status));

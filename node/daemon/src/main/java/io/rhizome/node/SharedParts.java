@@ -33,6 +33,7 @@ import io.rhizome.node.features.bundles.BundlesContext;
 import io.rhizome.node.features.conflicts.ConflictsContext;
 import io.rhizome.node.features.console.ConsoleContext;
 import io.rhizome.node.features.decisions.DecisionsContext;
+import io.rhizome.node.features.decisions.VersionsContext;
 import io.rhizome.node.features.diagnosis.DiagnosisContext;
 import io.rhizome.node.features.directory.DirectoryContext;
 import io.rhizome.node.features.drift.DriftContext;
@@ -144,7 +145,8 @@ record SharedParts(
         SitesContext,
         ModelsContext,
         TrustContext,
-        UpgradeContext {
+        UpgradeContext,
+        VersionsContext {
 
   /** The node's directory, which holds all state that outlives a restart. */
   @Override

@@ -120,6 +120,12 @@ public record PlacementRule(
         nodes, quotas, routes, device, new Versions(groups, rollout), protects, placer);
   }
 
+  /** Returns this rule for other versions; see {@link Versions}. */
+  public PlacementRule withGroups(List<List<Long>> groups) {
+    return new PlacementRule(
+        nodes, quotas, routes, device, new Versions(groups, versions.rollout()), protects, placer);
+  }
+
   /** A rule with one quota and no other limits. */
   public static PlacementRule of(Quota quota) {
     return new PlacementRule(

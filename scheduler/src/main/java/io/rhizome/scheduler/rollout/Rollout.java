@@ -73,6 +73,10 @@ public final class Rollout {
   private TrialSample own = TrialSample.EMPTY;
   private RolloutProgress progress;
   private VersionSplit split;
+
+  /** The version that the site's nodes have last moved to; 0 if that is unknown. */
+  private long siteVersion;
+
   private String waitingFor = "";
   private long lastRoundNanos;
   private long loadedNanos;
@@ -99,9 +103,17 @@ public final class Rollout {
     copies = new RolloutCopies(plan);
     sampleKey = random.nextLong();
     lastRoundNanos = nowNanos;
-    split =
-        new VersionSplit(
-            plan.from(), plan.to(), progress.phase() == Phase.COMPLETED ? 100 : 0, false);
+    split = splitOf(0, wantedBase(progress.phase() == Phase.COMPLETED));
+  }
+
+  /** Sets the version that had all requests before the first round, as after a restart. */
+  public void resumeFrom(long version) {
+    split = splitOf(0, version);
+  }
+
+  /** Takes the version that this site has moved to. This node follows if its progress agrees. */
+  public void onSiteVersion(long version) {
+    siteVersion = version;
   }
 
   /** Runs a round, given the outcomes of the requests that entered here since the last one. */
@@ -367,18 +379,33 @@ public final class Rollout {
     double loaded = view.loadedShare(view.self().site(), plan);
     loadedNanos =
         state == WaveState.TRIAL && loaded >= ENOUGH_LOADED ? loadedNanos + elapsedNanos : 0;
-    int percent =
-        switch (state) {
-          case WAITING, REVERTED -> 0;
-          case TRIAL -> loaded == 1 || loadedNanos >= STRAGGLER_NANOS ? plan.percent() : 0;
-          case PROMOTED -> loaded >= ENOUGH_LOADED ? 100 : 0;
-        };
-    split =
-        new VersionSplit(
-            plan.from(),
-            plan.to(),
-            percent,
-            state == WaveState.TRIAL || state == WaveState.PROMOTED);
+    boolean tries = state == WaveState.TRIAL && (loaded == 1 || loadedNanos >= STRAGGLER_NANOS);
+    long wanted = wantedBase(state == WaveState.PROMOTED);
+    boolean moves = wanted == siteVersion || mayMoveTo(wanted, loaded, view);
+    split = splitOf(tries ? plan.percent() : 0, moves ? wanted : split.base());
+  }
+
+  private long wantedBase(boolean promoted) {
+    return promoted ? plan.to() : plan.from();
+  }
+
+  private VersionSplit splitOf(int trialPercent, long base) {
+    return new VersionSplit(
+        plan.from(), plan.to(), trialPercent == 0 && base == plan.to() ? 100 : trialPercent, base);
+  }
+
+  /** Copies may delay the move to the wanted version. Their loss never reverses it. */
+  private boolean mayMoveTo(long wanted, double loaded, RolloutView view) {
+    long base = split.base();
+    if (wanted == plan.from()) {
+      return view.isServed(wanted)
+          || !view.isServed(base)
+          || (base == plan.to() && !view.isStored(wanted));
+    }
+    return loaded >= ENOUGH_LOADED
+        || (progress.phase() == Phase.COMPLETED
+            && !view.isServed(wanted)
+            && !view.isServedAtOwnSite(base));
   }
 
   /**

@@ -93,6 +93,10 @@ public record RolloutView(
     return nodes.stream().anyMatch(node -> node.serves(version));
   }
 
+  boolean isServedAtOwnSite(long version) {
+    return nodes.stream().anyMatch(node -> node.site().equals(self.site()) && node.serves(version));
+  }
+
   boolean isStored(long version) {
     return nodes.stream().anyMatch(node -> node.stored().contains(version));
   }

@@ -39,14 +39,14 @@ public final class Retention {
    *
    * @param keep the number of newest versions that stay
    * @param known the versions that living nodes hold, this one included
-   * @param current the version that answers requests that name none; 0 if none is served
+   * @param current the versions that the name stands for, here or in the mesh, or soon will
    * @param named the versions that policy names
    * @param servedElsewhere the versions that another living node serves
    */
   public record ModelState(
       int keep,
       NavigableSet<Long> known,
-      long current,
+      Set<Long> current,
       Set<Long> named,
       Set<Long> servedElsewhere) {
     private int newerThan(long version) {
@@ -57,7 +57,7 @@ public final class Retention {
       long version = stored.version();
       return stored.use() != Use.NEEDED
           && newerThan(version) >= Math.max(MIN_KEPT, keep)
-          && version != current
+          && !current.contains(version)
           && (!named.contains(version)
               || (stored.use() == Use.STORED && servedElsewhere.contains(version)));
     }

@@ -99,7 +99,8 @@ final class YearsOfPushesTest {
 
   private List<VersionKey> expendable(Machine node) {
     NavigableSet<Long> served = versions(Replica.State::isServed);
-    ModelState state = new ModelState(2, versions(any -> true), served.last(), Set.of(), Set.of());
+    ModelState state =
+        new ModelState(2, versions(any -> true), Set.of(served.last()), Set.of(), Set.of());
     List<StoredVersion<VersionKey>> stored = new ArrayList<>();
     for (Replica copy : node.replicas.values()) {
       Retention.Use whileServed = copy.pinned() ? Retention.Use.PUSHED : Retention.Use.NEEDED;

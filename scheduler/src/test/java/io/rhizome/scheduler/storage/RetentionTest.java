@@ -28,7 +28,7 @@ final class RetentionTest {
     return new ModelState(
         keep,
         new TreeSet<>(LongStream.rangeClosed(1, newest).boxed().toList()),
-        current,
+        Set.of(current),
         named,
         elsewhere);
   }

@@ -105,6 +105,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private volatile List<Digest> notReloaded = List.of();
   private volatile Predicate<NodeId> isRevoked = signer -> true;
   private volatile Supplier<NodeRights> rights = () -> NodeRights.ALL;
+  private volatile ModelActs acts = ModelActs.NONE;
   private volatile Removals byHand = new Removals(this::unload, this::remove);
 
   /** The unload and the removal of a model's version, or of all its versions for 0. */
@@ -199,7 +200,13 @@ public final class Models implements ReadyModels, AutoCloseable {
   public CompletableFuture<ReadyModel> importModel(
       SignedManifest manifest, List<BlobWriter> staged) {
     CompletableFuture<ReadyModel> accepted =
-        operations.submit("push of " + manifest, () -> accept(manifest, staged));
+        operations.submit(
+            "push of " + manifest,
+            () -> {
+              ReadyModel served = accept(manifest, staged);
+              acts.onPushed(manifest.manifest().name(), manifest.manifest().version());
+              return served;
+            });
     // The writers are still open if the operation never ran.
     return accepted.whenComplete((done, failure) -> ModelImport.abort(staged));
   }
@@ -338,6 +345,7 @@ public final class Models implements ReadyModels, AutoCloseable {
               inventory.setPinned(other, false);
             }
           }
+          acts.onPushed(name, version);
           return manifest;
         });
   }
@@ -436,6 +444,7 @@ public final class Models implements ReadyModels, AutoCloseable {
           if (isPinned(manifest.id()) || !inventory.retire(manifest)) {
             return false;
           }
+          acts.onReleased(name, manifest.manifest().version());
           engine.unload(manifest);
           if (deleteFiles) {
             inventory.remove(manifest);
@@ -481,6 +490,15 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   public void setByHand(Removals removals) {
     byHand = removals;
+  }
+
+  /** The listener of the changes that may move a name. */
+  public ModelActs acts() {
+    return acts;
+  }
+
+  public void setActs(ModelActs listener) {
+    acts = listener;
   }
 
   /** Sets the source of the copies on absent nodes, whose version numbers a push must not take. */
@@ -572,6 +590,7 @@ public final class Models implements ReadyModels, AutoCloseable {
             lost.remove(manifest.id());
             // Stop routing to the model first, then let running requests finish.
             if (inventory.retire(manifest)) {
+              acts.onReleased(name, manifest.manifest().version());
               engine.unload(manifest);
               unloaded++;
             }
@@ -816,7 +835,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   private int loadAgain(List<SignedManifest> manifests) {
-    // Newest first: an older version must not take over while the newer one is still loading.
+    // Newest first, because it is the most likely to have requests waiting.
     List<SignedManifest> newestFirst =
         manifests.stream()
             .sorted(Comparator.comparing(SignedManifest::version).reversed())

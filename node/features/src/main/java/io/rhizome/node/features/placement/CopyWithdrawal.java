@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.WithdrawCopiesRequest;
 import io.rhizome.mesh.v1.WithdrawCopiesResponse;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.placement.CopyMarks.Mark;
 import io.rhizome.node.features.placement.MissedWithdrawals.Withdrawal;
@@ -97,7 +98,10 @@ final class CopyWithdrawal {
   CompletableFuture<Integer> unload(String model, long version) {
     List<Residency> own = held(model, version);
     if (!policy.hasStandbys(model) || own.isEmpty()) {
-      return models.unload(model, version);
+      return models
+          .acts()
+          .onUnloading(model, version, NameVersions.Reach.THIS_NODE)
+          .thenCompose(moved -> models.unload(model, version));
     }
     // The unload of a mere standby ends nothing that other nodes serve.
     List<VersionKey> leading = keys(own.stream().filter(this::isPinnedOrLoaded));
@@ -107,14 +111,31 @@ final class CopyWithdrawal {
     Reach reach = new Reach(keepsInUse, false, leading);
     // Standbys go first, or requests would load them. The second pass sees the unloads that ran on
     // other nodes at the same time.
-    return withdraw(model, leading, reach)
+    return findUnused(model, leading, reach)
+        .thenCompose(
+            unused -> moveName(model, unused).thenCompose(moved -> tellPeers(model, unused, reach)))
+        .thenCompose(
+            ended -> models.acts().onUnloading(model, version, NameVersions.Reach.THIS_NODE))
         .thenComposeAsync(
-            first -> {
+            moved -> {
               marks.reconcile(models);
               return models.unload(model, version);
             },
             blocking)
         .thenComposeAsync(count -> decline(model, all, reach).thenApply(done -> count), blocking);
+  }
+
+  /** Takes requests off the versions whose copies are about to go from all nodes. */
+  private CompletableFuture<Void> moveName(String model, List<VersionKey> unused) {
+
+    return CompletableFuture.allOf(
+        unused.stream()
+            .map(
+                key ->
+                    models
+                        .acts()
+                        .onUnloading(model, key.version(), NameVersions.Reach.PRESENT_NODES))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Deletes a version, or all for 0, and completes with the number that this node had. */
@@ -181,25 +202,31 @@ final class CopyWithdrawal {
    */
   private CompletableFuture<List<VersionKey>> withdraw(
       String model, List<VersionKey> keys, Reach reach) {
+    return findUnused(model, keys, reach).thenCompose(unused -> tellPeers(model, unused, reach));
+  }
+
+  private CompletableFuture<List<VersionKey>> findUnused(
+      String model, List<VersionKey> keys, Reach reach) {
     List<Member> holders =
         usablePeers().filter(peer -> !keys.isEmpty() && advertises(peer, model)).toList();
     return answers(holders.stream().map(peer -> peers.reportOf(peer.id())).toList())
-        .thenCompose(
+        .thenApply(
             reports -> {
               List<VersionKey> unused = new ArrayList<>(keys);
               reports.stream()
                   .flatMap(report -> report.replicas().stream())
                   .filter(reach.keepsInUse())
                   .forEach(copy -> unused.remove(copy.key()));
-              return unused.isEmpty()
-                  ? CompletableFuture.completedFuture(unused)
-                  : tellPeers(model, unused, reach);
+              return unused;
             });
   }
 
   /** Tells every peer, because any of them may be about to fetch a copy. */
   private CompletableFuture<List<VersionKey>> tellPeers(
       String model, List<VersionKey> keys, Reach reach) {
+    if (keys.isEmpty()) {
+      return CompletableFuture.completedFuture(keys);
+    }
     WithdrawCopiesRequest request = request(model, keys, reach.deleteFiles());
     Map<NodeId, CompletableFuture<WithdrawCopiesResponse>> calls = new HashMap<>();
     usablePeers().forEach(peer -> calls.put(peer.id(), peers.withdraw(peer.id(), request)));

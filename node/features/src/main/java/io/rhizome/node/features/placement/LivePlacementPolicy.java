@@ -4,6 +4,7 @@ package io.rhizome.node.features.placement;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.store.LoadRules;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -18,11 +19,14 @@ import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.placement.PlacementView;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +49,7 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   private volatile PlacementDocuments enforced;
   private volatile boolean hasDocuments;
   private volatile Runnable onChange = () -> {};
+  private volatile Supplier<NameVersions> names = NameVersions::none;
   private boolean limitsRequests;
 
   /**
@@ -62,6 +67,15 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
     this.view = view;
     this.rollouts = rollouts;
     enforced = PlacementDocuments.read(PolicySnapshot.EMPTY, Map.of(), routing::rules);
+  }
+
+  NameVersions versions() {
+    return names.get();
+  }
+
+  /** Sets the source of the versions that names stand for. */
+  void followNames(Supplier<NameVersions> source) {
+    names = source;
   }
 
   /** Follows the store. Routing must watch it already, so that its rules are updated first. */
@@ -167,6 +181,42 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   }
 
   Optional<PlacementRule> rule(PlacementDocuments documents, String model) {
+    return ruleOfDocuments(documents, model).map(rule -> withDecidedVersions(model, rule));
+  }
+
+  /**
+   * Replaces each choice among versions by the one that the name has, in the mesh and at this site.
+   */
+  private PlacementRule withDecidedVersions(String model, PlacementRule rule) {
+    NameVersions versions = names.get();
+    long decided = versions.decided(model);
+    long waiting = versions.waiting(model);
+    if (decided == 0) {
+      return rule;
+    }
+    Set<List<Long>> groups = new LinkedHashSet<>();
+    for (List<Long> group : rule.versions().groups()) {
+      for (long version : List.of(decided, versions.used(model))) {
+        if (version != 0) {
+          groups.add(List.of(group.isEmpty() ? version : versions.among(model, version, group)));
+        }
+      }
+      // A push replaces the copies that placement made of the version before it.
+      if (rule.protects()
+          && waiting != 0
+          && (group.isEmpty() || group.containsAll(List.of(decided, waiting)))) {
+        groups.add(List.of(decided, waiting));
+      }
+    }
+    return rule.withGroups(List.copyOf(groups));
+  }
+
+  /** Like {@link #rule(String)}, with all versions that policy lets a name choose among. */
+  Optional<PlacementRule> ruleOfDocuments(String model) {
+    return ruleOfDocuments(enforced, model);
+  }
+
+  private Optional<PlacementRule> ruleOfDocuments(PlacementDocuments documents, String model) {
     return documents.rule(model).map(rule -> rollouts.apply(model).map(rule::under).orElse(rule));
   }
 

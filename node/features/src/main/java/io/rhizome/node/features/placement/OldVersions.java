@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -98,12 +99,15 @@ final class OldVersions {
                 servedElsewhere.add(version);
               }
             });
+    NameVersions versions = policy.versions();
+    Set<Long> current =
+        new HashSet<>(
+            List.of(versions.decided(model), versions.used(model), versions.waiting(model)));
+    if (versions.decided(model) == 0 && !held.serving().isEmpty()) {
+      current.add(held.serving().firstKey());
+    }
     return new ModelState(
-        keep,
-        held.versions(),
-        held.serving().isEmpty() ? 0 : held.serving().firstKey(),
-        named().getOrDefault(model, Set.of()),
-        servedElsewhere);
+        keep, held.versions(), current, named().getOrDefault(model, Set.of()), servedElsewhere);
   }
 
   private Map<String, Set<Long>> named() {

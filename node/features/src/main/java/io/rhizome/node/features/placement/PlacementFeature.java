@@ -38,6 +38,8 @@ public final class PlacementFeature implements Feature {
   private final JobCopies jobCopies;
   private volatile Function<String, Optional<RolloutVersions>> versions = model -> Optional.empty();
 
+  private volatile Runnable onRulesChange = () -> {};
+
   public PlacementFeature(PlacementContext node, SitesFeature sites) throws IOException {
     this.node = node;
     PlacementFacts facts =
@@ -54,6 +56,7 @@ public final class PlacementFeature implements Feature {
     rules =
         new LivePlacementPolicy(
             node.policy(), node.routing(), facts, model -> versions.apply(model));
+    rules.followNames(node.names()::versions);
     CopyMarks marks = new CopyMarks(node.state(), node.runtime()::nanos);
     PlacementPeers peers = new PlacementPeers(node.peers(), node.runtime()::nanos);
     Function<String, Holders> holders = node.serving()::holders;
@@ -91,6 +94,7 @@ public final class PlacementFeature implements Feature {
     rules.watch(
         () -> {
           node.serving().view().setFailover(rules);
+          onRulesChange.run();
           driver.onPolicyChange();
         });
     node.enrolled().onChange(now -> rules.onLimits(now.limitsRequests()));
@@ -141,6 +145,21 @@ public final class PlacementFeature implements Feature {
   /** Sets the source of the two versions between which a model is moving. Call it before start. */
   public void followVersions(Function<String, Optional<RolloutVersions>> source) {
     versions = source;
+  }
+
+  /** True if the evicted copies of a model only take over when the others fail. */
+  public boolean hasStandbys(String model) {
+    return rules.hasStandbys(model);
+  }
+
+  /** Sets the listener for changes of the rules. It must not block. */
+  public void onRulesChange(Runnable listener) {
+    onRulesChange = listener;
+  }
+
+  /** Plans again, because a name may stand for another version. */
+  public void onVersionsChange() {
+    driver.onPolicyChange();
   }
 
   /** Returns the reason why this node must not load a model, if there is one. */

@@ -3,7 +3,7 @@ package io.rhizome.node.features.placement;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
-import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.scheduler.Holders;
@@ -14,7 +14,6 @@ import io.rhizome.v1.PushModelResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +38,7 @@ public final class PushWarnings {
     String model = pushed.getName();
     PushModelResponse.Builder answer = pushed.toBuilder();
     MembershipView members = membership.get();
-    Optional<PlacementRule> rule = policy.rule(model);
+    Optional<PlacementRule> rule = policy.ruleOfDocuments(model);
     if (policy.obstacleToLoad(model, false).isPresent()) {
       answer.addWarnings(
           ("a Route's residency zones, tiers or security level, or its rights, exclude this node, so this copy of %s answers no request; "
@@ -61,7 +60,7 @@ public final class PushWarnings {
       answer.addSingleCopyWarnings(
           "this version has one copy, and is lost with its node; keep a standby of every model with: rhizome placement default");
     }
-    whyUnused(pushed, rule.orElse(null), held).ifPresent(answer::addSingleCopyWarnings);
+    whyUnused(pushed, rule.orElse(null)).ifPresent(answer::addSingleCopyWarnings);
     return answer.build();
   }
 
@@ -90,8 +89,7 @@ public final class PushWarnings {
   }
 
   /** The reason why requests that name no version do not reach the pushed one. */
-  private static Optional<String> whyUnused(
-      PushModelResponse pushed, @Nullable PlacementRule rule, Holders held) {
+  private Optional<String> whyUnused(PushModelResponse pushed, @Nullable PlacementRule rule) {
     long version = pushed.getVersion();
     PlacementRule.Versions placed = rule == null ? PlacementRule.Versions.CURRENT : rule.versions();
     PlacementRule.RolloutVersions rollout = placed.rollout();
@@ -109,17 +107,15 @@ public final class PushWarnings {
               : "a Rollout keeps the requests on version %d; %s"
                   .formatted(rollout.stable(), remedy));
     }
-    boolean protects = rule != null && rule.protects();
-    SortedMap<Long, List<NodeId>> counted = protects ? held.byVersion() : held.serving();
-    int copies = Math.max(1, counted.getOrDefault(version, List.of()).size());
-    return counted.entrySet().stream()
-        .filter(older -> older.getKey() < version && older.getValue().size() >= 2 * copies)
-        .findFirst()
-        .map(
-            older ->
-                (protects
-                        ? "version %d has %d copies, and keeps the requests if two of them were pushed or loaded by hand; then %s"
-                        : "version %d has %d copies, so it keeps the requests; %s")
-                    .formatted(older.getKey(), older.getValue().size(), remedy));
+    NameVersions versions = policy.versions();
+    String model = pushed.getName();
+    if (versions.waiting(model) != version) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        (rule != null && rule.protects()
+                ? "version %d has %d copies, and keeps the requests if two of them were pushed or loaded by hand; then %s"
+                : "version %d has %d copies, so it keeps the requests; %s")
+            .formatted(versions.decided(model), versions.replacedCopies(model), remedy));
   }
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.features.rollout;
 
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.resources.RolloutSpec;
@@ -60,8 +61,10 @@ final class LiveRollout implements VersionSteering {
   private final VersionMeter canary = new VersionMeter();
   private final Queue<RolloutState> inbox = new ArrayBlockingQueue<>(MAX_INBOX);
   private final NodeRuntime runtime;
+  private final NameVersions names;
   private volatile Published published;
   private @Nullable String failure;
+  private boolean wasPublished;
 
   private record Published(RolloutProgress progress, VersionSplit split, RolloutState state) {}
 
@@ -69,7 +72,9 @@ final class LiveRollout implements VersionSteering {
       RolloutDocument document,
       RolloutState predecessor,
       RolloutProgress initial,
+      NameVersions names,
       NodeRuntime runtime) {
+    this.names = names;
     this.runtime = runtime;
     id = document.id();
     plan = document.plan();
@@ -79,6 +84,15 @@ final class LiveRollout implements VersionSteering {
     AnswerComparison comparison = document.comparison();
     comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison, runtime);
     rollout = new Rollout(plan, initial, runtime.nanos(), runtime.newRandom());
+    long before = names.rolledOut(id.model());
+    long used = names.used(id.model());
+    if (before != 0) {
+      rollout.resumeFrom(before);
+    } else if (used != 0
+        && used <= Math.max(plan.from(), plan.to())
+        && initial.phase() == RolloutProgress.Phase.RUNNING) {
+      rollout.resumeFrom(used);
+    }
     published =
         new Published(rollout.progress(), rollout.split(), RolloutState.getDefaultInstance());
   }
@@ -142,6 +156,7 @@ final class LiveRollout implements VersionSteering {
         log.debug("Rollout/{} ignores a malformed state: {}", id.model(), e.getMessage());
       }
     }
+    rollout.onSiteVersion(names.rolledOut(id.model()));
     return rollout.onRound(
         runtime.nanos(),
         view,
@@ -164,7 +179,24 @@ final class LiveRollout implements VersionSteering {
     if (now.phase() != published.progress().phase() || now.wave() != published.progress().wave()) {
       log.info("Rollout/{} is {}: {}", id.model(), now.phase(), Printable.escape(now.reason()));
     }
+    long base = rollout.split().base();
+    if (base != published.split().base() || names.rolledOut(id.model()) == 0) {
+      names.setRolledOut(id.model(), base);
+    }
+    boolean newPhase = !wasPublished || now.phase() != published.progress().phase();
+    wasPublished = true;
     published = new Published(now, rollout.split(), state());
+    if (newPhase) {
+      recordVerdict();
+    }
+  }
+
+  /** Gives the model's name to the winner, so that it stays there if the document is deleted. */
+  private void recordVerdict() {
+    RolloutVersions both = versions();
+    if (!both.running()) {
+      names.onVerdict(id.model(), both.stable(), both.other());
+    }
   }
 
   /** Begins an operation, or fails a load that has an obstacle. Such a failure reverts nothing. */
@@ -183,6 +215,7 @@ final class LiveRollout implements VersionSteering {
       return models.fetchAhead(model, operation.version(), progress -> {});
     }
     if (operation.kind() == Operation.Kind.UNLOAD) {
+      recordVerdict();
       return models.unload(model, operation.version());
     }
     return hasPinnedCopy(models)

@@ -185,6 +185,9 @@ public final class RolloutDriver implements AutoCloseable {
     file.retain(
         resources.stream().map(RolloutDocument.Id::of).collect(Collectors.toSet()),
         policy.version());
+    rollouts.keySet().stream()
+        .filter(model -> !next.containsKey(model))
+        .forEach(model -> ports.names().versions().setRolledOut(model, 0));
     rollouts = next;
   }
 
@@ -199,6 +202,7 @@ public final class RolloutDriver implements AutoCloseable {
               document,
               earlier,
               RolloutRevisions.initial(resource, earlier, ports.history().get()),
+              ports.names().versions(),
               ports.runtime());
       file.get(rollout.id).ifPresent(rollout::receive);
     }

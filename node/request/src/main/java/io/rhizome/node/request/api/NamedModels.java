@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api;
 
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.FileVerification;
 import io.rhizome.node.core.models.MissingModels;
 import io.rhizome.node.core.models.Models;
@@ -39,6 +40,11 @@ public final class NamedModels {
         (model, one) ->
             models
                 .load(model, one, device, progress)
+                .thenApply(
+                    loaded -> {
+                      models.acts().onLoaded(model, loaded.manifest().version());
+                      return loaded;
+                    })
                 .exceptionallyCompose(
                     error -> CompletableFuture.failedFuture(awayOr(error, model, one))),
         (first, last) -> last);
@@ -56,6 +62,21 @@ public final class NamedModels {
   /** {@linkplain Models#unload Unloads} the versions that the name stands for and this node has. */
   public CompletableFuture<Integer> unload(String name, long version) {
     return countOnHeld(name, version, models.byHand().unload());
+  }
+
+  /**
+   * Like {@link #unload}, for a command that goes to all nodes. Absent copies then do not count.
+   */
+  public CompletableFuture<Integer> unloadEverywhere(String name, long version) {
+    return onEach(
+            names.operands(name, version),
+            (model, one) -> models.acts().onUnloading(model, one, NameVersions.Reach.ALL_NODES),
+            Boolean::logicalOr)
+        .thenCompose(
+            moved ->
+                moved && names.operands(name, version).stream().noneMatch(this::isHere)
+                    ? CompletableFuture.completedFuture(0)
+                    : unload(name, version));
   }
 
   /** {@linkplain Models#pin Pins} or unpins the local versions that the name stands for. */
@@ -109,6 +130,8 @@ public final class NamedModels {
   private boolean isHere(Target target) {
     return models.resident().stream()
         .anyMatch(
-            held -> held.model().equals(target.model()) && held.version() == target.version());
+            held ->
+                held.model().equals(target.model())
+                    && (target.version() == 0 || held.version() == target.version()));
   }
 }

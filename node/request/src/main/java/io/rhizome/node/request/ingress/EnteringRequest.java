@@ -162,17 +162,37 @@ final class EnteringRequest {
   }
 
   /**
-   * At a leaf, makes the next step wait for the holders of a model that only other leaves serve.
+   * Makes the next step wait for what this node has yet to learn: the version of a name, and at a
+   * leaf the holders of a model that only other leaves serve.
    */
   void findFarHolders(RequestSteps steps) {
-    if (!parts.served().far().mayExist()) {
-      return;
-    }
-    CompletableFuture<Void> found =
-        parts.serving().findFarHolders(hints.request(governedTarget(), 0, caller));
-    if (!found.isDone()) {
+    CompletableFuture<Void> found = whenHoldersFound();
+    boolean byName = name.version() == 0 && !parts.served().isOfEngine(target.model());
+    if (byName && !(found.isDone() && names().whenKnown(target.model()).isDone())) {
+      steps.await(
+          found
+              .thenCompose(none -> names().whenKnown(target.model()))
+              .thenCompose(none -> resolveAgain()),
+          none -> {});
+    } else if (!found.isDone()) {
       steps.await(found, none -> {});
     }
+  }
+
+  /** The tenant's right was checked for one model, so only the version may change. */
+  private CompletableFuture<Void> resolveAgain() {
+    target =
+        names()
+            .resolve(name.model(), 0, parts.runtime().random())
+            .filter(again -> again.model().equals(target.model()))
+            .orElse(target);
+    return whenHoldersFound();
+  }
+
+  private CompletableFuture<Void> whenHoldersFound() {
+    return parts.served().far().mayExist()
+        ? parts.serving().findFarHolders(hints.request(governedTarget(), 0, caller))
+        : CompletableFuture.completedFuture(null);
   }
 
   CompletableFuture<Boolean> takesTensors() {

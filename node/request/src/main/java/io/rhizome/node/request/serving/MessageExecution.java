@@ -7,6 +7,7 @@ import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -23,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Executes a unary request, with fallback to other model versions. */
+/** Executes a unary request. */
 final class MessageExecution extends RequestExecution implements Cancellable {
   private static final Logger log = LoggerFactory.getLogger(MessageExecution.class);
 
-  private final VersionFallback versions;
-  private final Function<InboundRequest, Dispatch> redispatch;
+  private final TrialRequest trial;
+
   private final Reply reply;
-  private InboundRequest inbound;
+  private final InboundRequest inbound;
 
   MessageExecution(
       ServingContext node,
@@ -41,8 +42,8 @@ final class MessageExecution extends RequestExecution implements Cancellable {
       Reply reply) {
     super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
     this.inbound = inbound;
-    this.versions = new VersionFallback(inbound.others());
-    this.redispatch = redispatch;
+    this.trial = inbound.others().trial();
+
     this.reply = reply;
   }
 
@@ -59,25 +60,22 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   @Override
   public void onFailed(DispatchError failure) {
     ServingError error = errorOf(failure);
-    InboundRequest next = versions.next(inbound, error);
-    if (next == null) {
-      end(versions.error(error));
-    } else {
-      inbound = next;
-      restart(next.request(), redispatch.apply(next));
+    if (error.code() == ErrorCode.MODEL_FAILED || error.code() == ErrorCode.INVALID) {
+      trial.endWithModelError();
     }
+    end(error);
   }
 
   @Override
   void fail(ServingError error) {
-    versions.onFailed();
+    trial.end(false);
     reply.fail(error);
   }
 
   @Override
   void sendJoined(RowsAnswer answer) {
     succeed(false);
-    versions.onAnswered();
+    trial.end(true);
     reply.answer(
         RawMessages.stream(answer.body()), answer.timing().withRestAsQueue(elapsedNanos()));
   }
@@ -85,7 +83,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   private void onAnswer(
       Attempt attempt, InputStream response, RequestTiming timing, @Nullable HopReport report) {
     if (onAnswer(attempt, report)) {
-      versions.onAnswered();
+      trial.end(true);
       reply.answer(response, timing.withRestAsQueue(elapsedNanos()));
     } else {
       close(response);

@@ -17,6 +17,7 @@ import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.names.VersionSteering;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.rollout.VersionSplit;
@@ -89,7 +90,7 @@ final class ModelNamesTest {
 
               @Override
               public VersionSplit split() {
-                return new VersionSplit(1, 2, percent, percent > 0);
+                return new VersionSplit(1, 2, percent, 1);
               }
 
               @Override
@@ -109,19 +110,18 @@ final class ModelNamesTest {
     assertThat(names.resolve("digits", 3, random)).contains(new Target("digits", 3));
     assertThat(names.described("prod", 0)).isEqualTo(new Target("digits", 1, "prod"));
     assertThat(names.resolve("beta", 0, random)).contains(new Target("digits", 2, "beta"));
-    assertThat(names.others("digits", 0, new Target("digits", 1)).list()).isEmpty();
-    assertThat(names.namesOutside("digits", new VersionSplit(1, 2, 0, false)))
-        .containsOnlyKeys("beta");
+
+    assertThat(names.namesOutside("digits", new VersionSplit(1, 2, 0, 1))).containsOnlyKeys("beta");
   }
 
   @Test
   void aTrialCountsOnlyTheFirstOutcomeOfUnversionedRequests() {
     List<String> outcomes = steer(50);
-    VersionFallback fallback =
-        new VersionFallback(names.others("digits", 0, new Target("digits", 2)));
-    fallback.onFailed();
-    fallback.onAnswered();
-    new VersionFallback(names.others("digits", 2, new Target("digits", 2))).onFailed();
+    TrialRequest trial = names.others("digits", 0, new Target("digits", 2)).trial();
+    trial.end(false);
+    trial.end(true);
+    names.others("digits", 2, new Target("digits", 2)).trial().end(false);
+
     assertThat(outcomes).containsExactly("2 false");
   }
 

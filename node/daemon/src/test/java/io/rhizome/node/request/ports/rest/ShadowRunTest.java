@@ -91,7 +91,7 @@ final class ShadowRunTest implements VersionSteering, AnswerComparer {
 
   @Override
   public VersionSplit split() {
-    return new VersionSplit(3, 3, 50, true);
+    return new VersionSplit(3, 3, 50, 3);
   }
 
   @Override

@@ -5,12 +5,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.protobuf.CodedOutputStream;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.rollout.VersionSplit;
@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +26,9 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -35,23 +36,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves model names by the policy's {@code Model} resources. A name maps to some versions of a
- * model, and unversioned requests are split among the loaded ones. Only the entry node resolves
- * names. A forwarded request carries the model's own name and one version, and also the requested
- * name, because other policy rules may refer to either.
+ * Resolves the name of a request to one version of a model, which alone may answer it. Only the
+ * entry node resolves names. A forwarded request carries the model's own name and that version, and
+ * also the requested name, because other policy rules may refer to either.
  *
- * <p>A rollout of the model picks the version instead, for all names that follow it.
+ * <p>A rollout picks the version for all names that follow it. A {@code Model} resource maps a name
+ * to some versions, and may split the traffic. Otherwise {@link NameVersions} decides.
  *
- * <p>An unversioned request may fall back to another version; see {@link #others}. Thread-safe;
- * does not block.
+ * <p>Thread-safe; does not block.
  */
 public final class ModelNames {
   private static final Logger log = LoggerFactory.getLogger(ModelNames.class);
+  private static final CompletableFuture<Void> KNOWN = CompletableFuture.completedFuture(null);
   private static final String KIND = "Model";
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   private final Function<String, Holders> holders;
-  private final FailingVersions failing = new FailingVersions();
+  private volatile NameVersions decisions = NameVersions.none();
+  private volatile Supplier<CompletableFuture<Void>> heard = () -> KNOWN;
   private volatile SortedMap<String, Name> names = Collections.emptySortedMap();
   private volatile Map<String, ? extends VersionSteering> rollouts = Map.of();
 
@@ -63,7 +65,7 @@ public final class ModelNames {
    * A resolved model and version.
    *
    * @param model the model's own name
-   * @param version 0 for the current version; see {@link Holders}
+   * @param version 0 if the name has no versions, or no holder is known
    * @param alias the requested name if it differs from {@code model}, else empty
    */
   public record Target(String model, long version, String alias) {
@@ -110,6 +112,32 @@ public final class ModelNames {
     ModelNames names = new ModelNames(holders);
     var unused = PolicyWatcher.ofKinds(store, KIND::equals, names::applyPolicy);
     return names;
+  }
+
+  /**
+   * Sets the source of the versions that names stand for.
+   *
+   * @param peersHeard completes once the peers that this node has just met have told it of theirs
+   */
+  public void decideBy(NameVersions versions, Supplier<CompletableFuture<Void>> peersHeard) {
+    decisions = versions;
+    heard = peersHeard;
+  }
+
+  /** The versions that models' own names stand for, where policy does not say otherwise. */
+  public NameVersions versions() {
+    return decisions;
+  }
+
+  /** True if a rollout or a {@code Model} resource chooses the version for a model's own name. */
+  public boolean isSetByPolicy(String model) {
+    Name name = names.get(model);
+    return rolloutOf(model) != null || (name != null && !name.versions().isEmpty());
+  }
+
+  /** Completes once this node knows a model's version, if a peer can tell it. Never fails. */
+  public CompletableFuture<Void> whenKnown(String model) {
+    return decisions.used(model) != 0 ? KNOWN : heard.get();
   }
 
   private void applyPolicy(PolicySnapshot policy) {
@@ -203,9 +231,8 @@ public final class ModelNames {
     if (name == null) {
       return new Target(asked, choice.applyAsLong(holders.apply(asked).serving().keySet()));
     }
-    Set<Long> served = new LinkedHashSet<>(holders.apply(name.model()).serving().keySet());
-    served.retainAll(name.versions());
-    return target(asked, name, choice.applyAsLong(served));
+    long version = choice.applyAsLong(holders.apply(name.model()).serving().keySet());
+    return target(asked, name, name.mayAnswer(version) ? version : current(name));
   }
 
   /** All names that policy gives to models. */
@@ -213,17 +240,14 @@ public final class ModelNames {
     return new TreeSet<>(names.keySet());
   }
 
-  /**
-   * Returns 0, which lets the router choose the version, unless a version must be skipped as
-   * failing.
-   */
+  /** Copies choose only for a model that no node of this release serves yet. */
   private long defaultVersion(String model) {
-    if (failing.isEmpty()) {
+    Holders held = holders.apply(model);
+    if (held.isEmpty()) {
       return 0;
     }
-    List<Long> loaded = List.copyOf(holders.apply(model).serving().keySet());
-    List<Long> left = failing.without(model, loaded);
-    return left.equals(loaded) ? 0 : left.get(0);
+    long decided = decisions.used(model);
+    return decided != 0 || held.serving().size() < 2 ? decided : held.serving().firstKey();
   }
 
   /**
@@ -264,46 +288,10 @@ public final class ModelNames {
     return new Target(name.model(), version, asked.equals(name.model()) ? "" : asked);
   }
 
-  /**
-   * Returns the fallback versions of a resolved request: the other served versions that policy
-   * allows for the name.
-   *
-   * @param version the requested version; only 0 allows fallback
-   */
+  /** Begins to measure a request. One that names its version takes no part in a trial. */
   public OtherVersions others(String model, long version, Target first) {
-    if (version != 0) {
-      return OtherVersions.NONE;
-    }
-    VersionSteering rollout = rolloutOf(model);
-    TrialRequest trial = beginTrial(first);
-    return new OtherVersions() {
-      @Override
-      public TrialRequest trial() {
-        return trial;
-      }
-
-      @Override
-      public List<Long> list() {
-        Name name = names.get(model);
-        return holders.apply(first.model()).serving().keySet().stream()
-            .filter(other -> other != chosen() && (name == null || name.mayAnswer(other)))
-            .filter(other -> rollout == null || rollout.split().isFallback(other))
-            .toList();
-      }
-
-      @Override
-      public void onAnswered(boolean firstFailed) {
-        if (firstFailed) {
-          failing.onFailed(new ModelKey(first.model(), chosen()));
-        } else if (!failing.isEmpty()) {
-          failing.onAnswered(new ModelKey(first.model(), chosen()));
-        }
-      }
-
-      private long chosen() {
-        return first.version() == 0 ? described(model, 0).version() : first.version();
-      }
-    };
+    TrialRequest trial = version == 0 ? beginTrial(first) : TrialRequest.NONE;
+    return () -> trial;
   }
 
   /**
@@ -328,16 +316,15 @@ public final class ModelNames {
     }
     Name name = names.get(model);
     return name == null || name.versions().isEmpty()
-        ? new Target(model, version)
+        ? new Target(model, version == 0 ? defaultVersion(model) : version)
         : target(model, name, version == 0 ? current(name) : version);
   }
 
   private long current(Name name) {
-    return available(name, name.versions()).get(0);
-  }
-
-  private List<Long> available(Name name, Set<Long> versions) {
-    return failing.without(name.model(), holders.apply(name.model()).available(versions));
+    long own = decisions.used(name.model());
+    return own == 0
+        ? holders.apply(name.model()).available(name.versions()).get(0)
+        : decisions.among(name.model(), own, name.versions());
   }
 
   /**
@@ -348,7 +335,7 @@ public final class ModelNames {
     if (name.percents().isEmpty()) {
       return current(name);
     }
-    List<Long> versions = available(name, name.percents().keySet());
+    List<Long> versions = holders.apply(name.model()).available(name.percents().keySet());
     int whole = versions.stream().mapToInt(version -> percent(name, version)).sum();
     int left = random.nextInt(whole);
     for (long version : versions) {

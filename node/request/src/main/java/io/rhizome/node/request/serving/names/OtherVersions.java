@@ -3,32 +3,13 @@ package io.rhizome.node.request.serving.names;
 
 import java.util.List;
 
-/** The versions of a model that may answer a request instead of the one chosen first. */
+/** The part that a request takes in a rollout's trial. */
 public interface OtherVersions {
-  /** No fallback, for requests that specify a version. */
-  OtherVersions NONE =
-      new OtherVersions() {
-        @Override
-        public List<Long> list() {
-          return List.of();
-        }
+  OtherVersions NONE = () -> TrialRequest.NONE;
 
-        @Override
-        public void onAnswered(boolean firstFailed) {}
-      };
+  TrialRequest trial();
 
-  /** Lists the other versions that are served now, the best first. */
-  List<Long> list();
-
-  /** The receiver of the outcome on the version chosen first. */
-  default TrialRequest trial() {
-    return TrialRequest.NONE;
+  default List<Long> list() {
+    return List.of();
   }
-
-  /**
-   * The request was answered.
-   *
-   * @param firstFailed whether the version chosen first had run it and failed
-   */
-  void onAnswered(boolean firstFailed);
 }

@@ -11,7 +11,7 @@ public interface VersionSteering {
   /** The current split of unversioned requests that enter the mesh here. */
   VersionSplit split();
 
-  /** Counts the outcome on the version that was picked, before any fallback. */
+  /** Counts the outcome on the version that was picked. */
   void record(long version, boolean answered, long nanos);
 
   /** Counts a request that the version itself refused or failed. */

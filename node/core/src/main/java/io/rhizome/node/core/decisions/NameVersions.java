@@ -1,0 +1,481 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.decisions;
+
+import io.rhizome.node.core.decisions.Copies.Copy;
+import io.rhizome.node.core.decisions.VersionEntry.Mark;
+import io.rhizome.scheduler.placement.VersionKey;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Decides which version the name of each stored model stands for. Only an operator's act moves a
+ * name. Copies may delay that, but their loss or gain neither causes nor reverses a move.
+ *
+ * <p>A push passes three entries of the {@link Register}, and never goes back:
+ *
+ * <pre>
+ * PUSH          waits until the version has more than half as many copies as the old one had
+ * VERSION       waits at a site that serves the old version, until it has the new one
+ * SITE_VERSION  answers the requests that enter at this site
+ * </pre>
+ *
+ * <p>Other acts write {@code VERSION} directly. A name from before this register gets the version
+ * that was current, as an entry that any act replaces.
+ *
+ * <p>Thread-safe; does no IO. The methods that requests use take no lock.
+ */
+public final class NameVersions {
+  /** The time for gossip to show the holder of a version that a peer has announced. */
+  static final long GOSSIP_NANOS = 5_000_000_000L;
+
+  /** The time for gossip to show the unloads that one command made on other nodes. */
+  static final long UNLOAD_NANOS = 30_000_000_000L;
+
+  /** The time for which a site that keeps an old version waits for its last holder to restart. */
+  static final long RESTART_NANOS = 120_000_000_000L;
+
+  private final Register register;
+  private final Supplier<Map<String, Copies>> copies;
+  private final LongSupplier nanoClock;
+  private final Map<String, Answering> answering = new ConcurrentHashMap<>();
+
+  /** The times since which names wait for gossip. */
+  private final Map<String, Long> unseen = new HashMap<>();
+
+  /**
+   * The names whose old version this site keeps, each with the time since its last copy is gone.
+   */
+  private final Map<String, OptionalLong> kept = new HashMap<>();
+
+  /** The versions that this node has stopped serving lately. */
+  private final Map<VersionKey, Unload> unloads = new HashMap<>();
+
+  /** The copies that an operator's unload ends. */
+  public enum Reach {
+    THIS_NODE,
+    PRESENT_NODES,
+    /** The version is out of service even if absent nodes still have it. */
+    ALL_NODES
+  }
+
+  /** The version that requests get, and the versions that the name could have in its place. */
+  private record Answering(long version, boolean withdrawn, Set<Long> inService, Set<Long> held) {}
+
+  /** An unload, and the decision that held at its time. */
+  private record Unload(boolean byHand, VersionEntry under, long endNanos) {}
+
+  /**
+   * Creates the state machine.
+   *
+   * @param copies returns the copies by model; a name that only engines have has none
+   */
+  public NameVersions(
+      Register register, Supplier<Map<String, Copies>> copies, LongSupplier nanoClock) {
+    this.register = register;
+    this.copies = copies;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Returns a state machine that knows of no copies. */
+  public static NameVersions none() {
+    return new NameVersions(new Register(List.of(), change -> {}), Map::of, () -> 0);
+  }
+
+  /** Returns the version for requests that enter here and name none; 0 if there is no decision. */
+  public long used(String model) {
+    Answering known = answering.get(model);
+    return known != null ? known.version() : siteVersion(model);
+  }
+
+  /** Returns the version that the mesh has switched to; 0 if there is no decision. */
+  public long decided(String model) {
+    return entry(Decision.Kind.VERSION, model).version();
+  }
+
+  /** True if this site has not followed the mesh to a version that is in service. */
+  public boolean isSiteBehind(String model) {
+    VersionEntry mesh = entry(Decision.Kind.VERSION, model);
+    return mesh.version() != 0
+        && mesh.mark() != Mark.WITHDRAWN
+        && siteVersion(model) != mesh.version();
+  }
+
+  /** Returns the pushed version that waits for copies; 0 if there is none. */
+  public long waiting(String model) {
+    return waitingPush(model).version();
+  }
+
+  /**
+   * Returns the copies of the old version. The {@link #waiting} one needs more than half as many.
+   */
+  public long replacedCopies(String model) {
+    return waitingPush(model).oldCopies();
+  }
+
+  /**
+   * Chooses among the versions that a {@code Model} document lists: the name's version, or else the
+   * nearest that is in service, an older one first.
+   *
+   * @param version that of {@link #used} or {@link #decided}
+   */
+  public long among(String model, long version, Collection<Long> listed) {
+    Answering known = answering.get(model);
+    if (listed.contains(version) && (known == null || !known.withdrawn())) {
+      return version;
+    }
+    NavigableSet<Long> choices = new TreeSet<>(listed);
+    if (known != null && !Collections.disjoint(choices, known.held())) {
+      choices.retainAll(
+          Collections.disjoint(choices, known.inService()) ? known.held() : known.inService());
+    }
+    return Objects.requireNonNullElse(choices.floor(version), choices.first());
+  }
+
+  /** Returns the version that a rollout last gave all of this site's requests; 0 for none. */
+  public long rolledOut(String model) {
+    return entry(Decision.Kind.SITE_ROLLOUT, model).version();
+  }
+
+  /** Sets {@link #rolledOut}. */
+  public synchronized void setRolledOut(String model, long version) {
+    VersionEntry last = entry(Decision.Kind.SITE_ROLLOUT, model);
+    if (last.version() != version) {
+      write(Decision.Kind.SITE_ROLLOUT, model, last.next(version, Mark.PLAIN, 0));
+    }
+  }
+
+  /** Takes a version that was pushed to this node, or came by a bundle. It is served already. */
+  public synchronized void onPushed(String model, long version) {
+    Copies held = copiesOf(model);
+    adopt(model, held.where(copy -> copy.version() != version));
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    VersionEntry waiting = waitingPush(model);
+    long oldCopies = held.where(Copy::present).count(current.version());
+    if (current.version() == 0 || isOutOfService(current, held) || isLost(current, held)) {
+      decide(model, version, Mark.PLAIN);
+    } else if (version == waiting.version()) {
+      lowerOldCopies(model, oldCopies);
+    } else if (version > Math.max(current.version(), waiting.version())) {
+      write(Decision.Kind.PUSH, model, latest(model).next(version, Mark.PLAIN, oldCopies));
+    }
+    settle(model, held, false);
+  }
+
+  /** Gives a name to a version now. Neither the mesh nor a site in reach waits for copies. */
+  public synchronized void switchAtOnce(String model, long version) {
+    decide(model, version, Mark.AT_ONCE);
+    settle(model, copiesOf(model), false);
+  }
+
+  /** Takes an operator's load. It moves only a name whose version is out of service. */
+  public synchronized void onLoaded(String model, long version) {
+    Copies held = copiesOf(model);
+    if (isOutOfService(entry(Decision.Kind.VERSION, model), held)) {
+      decide(model, version, Mark.PLAIN);
+    }
+    settle(model, held, false);
+  }
+
+  /**
+   * Takes an operator's unload before it runs, so that requests move first.
+   *
+   * @param version 0 for all versions
+   * @return true if the name has moved, or a waiting push has ended
+   */
+  public synchronized boolean onUnloading(String model, long version, Reach reach) {
+    Copies held = copiesOf(model);
+    Predicate<Copy> named = copy -> version == 0 || copy.version() == version;
+    Set<Long> own = held.versions(named.and(Copy::isHere));
+    Predicate<Copy> ends =
+        switch (reach) {
+          case THIS_NODE -> Copy::isHere;
+          case PRESENT_NODES -> Copy::answers;
+          case ALL_NODES -> copy -> true;
+        };
+    adopt(model, held);
+    VersionEntry before = latest(model);
+    withdraw(
+        model,
+        held.where(named.and(ends).negate()),
+        reach == Reach.ALL_NODES ? each -> version == 0 || each == version : own::contains);
+    own.forEach(each -> remember(model, each, true));
+    settle(model, held, false);
+    return !latest(model).equals(before);
+  }
+
+  /** Takes the end of a copy that placement or a rollout no longer needs on this node. */
+  public synchronized void onReleased(String model, long version) {
+    Unload known = unloads.get(new VersionKey(model, version));
+    if (known == null || !known.under().equals(entry(Decision.Kind.VERSION, model))) {
+      remember(model, version, false);
+    }
+  }
+
+  /** Takes the verdict of a rollout, which must outlast its document. */
+  public synchronized void onVerdict(String model, long winner, long loser) {
+    long current = decided(model);
+    long waiting = waiting(model);
+    if (current == loser || (current != 0 && current < winner)) {
+      decide(model, winner, Mark.PLAIN);
+    } else if (waiting == loser) {
+      decide(model, current, Mark.PLAIN);
+    }
+    settle(model, copiesOf(model), false);
+  }
+
+  /**
+   * Follows a change of the copies or of the register.
+   *
+   * @param heard false while peers may have decisions that this node lacks
+   * @return true if time alone may change something, so that the call must be repeated
+   */
+  public synchronized boolean update(boolean heard) {
+    long nowNanos = nanoClock.getAsLong();
+    unloads.values().removeIf(unload -> nowNanos - unload.endNanos() >= 0);
+    Map<String, Copies> all = copies.get();
+    answering.keySet().retainAll(all.keySet());
+    unseen.keySet().retainAll(all.keySet());
+    kept.keySet().retainAll(all.keySet());
+    all.forEach((model, held) -> settle(model, held, heard));
+    return !unloads.isEmpty()
+        || !unseen.isEmpty()
+        || kept.values().stream().anyMatch(OptionalLong::isPresent);
+  }
+
+  private void settle(String model, Copies held, boolean heard) {
+    if (held.all().isEmpty()) {
+      answering.put(model, new Answering(0, false, Set.of(), Set.of()));
+      return;
+    }
+    if (heard) {
+      followCopies(model, held);
+    }
+    followUnloads(model, held);
+    VersionEntry push = waitingPush(model);
+    if (push.version() != 0
+        && 2 * held.where(Copy::present).count(push.version()) > push.oldCopies()) {
+      write(
+          Decision.Kind.VERSION,
+          model,
+          new VersionEntry(push.era(), push.step(), push.version(), Mark.PLAIN, 0));
+    }
+    switchSite(model, held);
+    publish(model, held);
+  }
+
+  /** Infers the acts that nobody has told of. */
+  private void followCopies(String model, Copies held) {
+    NavigableSet<Long> own = held.versions(copy -> copy.isHere() && copy.isServed());
+    if (!own.isEmpty()) {
+      adopt(model, held);
+    }
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    if (current.version() == 0) {
+      return;
+    }
+    // Only a push makes a version with a higher number than all before.
+    NavigableSet<Long> untold =
+        held.versions(copy -> copy.answers() && (copy.isHere() || copy.silent()))
+            .tailSet(latest(model).era(), false);
+    if (!untold.isEmpty() && untold.last() > current.version()) {
+      long oldCopies = held.count(current.version());
+      write(
+          Decision.Kind.PUSH,
+          model,
+          new VersionEntry(untold.last(), 0, untold.last(), Mark.PLAIN, oldCopies));
+    } else if (current.mark() == Mark.WITHDRAWN && !own.isEmpty()) {
+      // The name was pushed again before this node had heard of its removal, or is served again.
+      if (isLost(current, held)) {
+        decide(model, own.last(), Mark.PLAIN);
+      } else if (own.contains(current.version())
+          && !unloads.containsKey(new VersionKey(model, current.version()))) {
+        decide(model, current.version(), Mark.PLAIN);
+      }
+    }
+  }
+
+  /** Gives a name without a decision the version that is current by its copies. */
+  private void adopt(String model, Copies held) {
+    long leading = decided(model) == 0 ? held.leadingVersion() : 0;
+    if (leading == 0) {
+      return;
+    }
+    long newestServed = held.versions(Copy::isServed).last();
+    long waiting = newestServed > leading ? newestServed : 0;
+    long era = held.versions(copy -> true).last();
+    write(
+        Decision.Kind.PUSH,
+        model,
+        new VersionEntry(era, 0, waiting, Mark.PLAIN, waiting == 0 ? 0 : held.count(leading)));
+    write(Decision.Kind.VERSION, model, new VersionEntry(0, 0, leading, Mark.PLAIN, 0));
+  }
+
+  /** Nodes that unload a version at the same time each still see the other's copy. */
+  private void followUnloads(String model, Copies held) {
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    if (unloads.isEmpty() || current.mark() == Mark.WITHDRAWN) {
+      return;
+    }
+    LongFunction<Optional<Unload>> unloaded =
+        version ->
+            Optional.ofNullable(unloads.get(new VersionKey(model, version)))
+                .filter(unload -> unload.under().equals(current));
+    withdraw(model, held, version -> unloaded.apply(version).filter(Unload::byHand).isPresent());
+    if (unloaded.apply(current.version()).isPresent()) {
+      lowerOldCopies(model, held.count(current.version()));
+    }
+  }
+
+  /**
+   * Ends the waiting push and moves the name, as far as unloads have left their versions no copy.
+   */
+  private void withdraw(String model, Copies left, LongPredicate unloaded) {
+    LongPredicate isOut =
+        version -> unloaded.test(version) && !left.has(version, Copy::isInService);
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    long waiting = waiting(model);
+    if (current.version() != 0 && isOut.test(current.version())) {
+      NavigableSet<Long> others = left.versions(Copy::answers);
+      if (!others.isEmpty()) {
+        decide(model, others.last(), Mark.PLAIN);
+      } else if (current.mark() != Mark.WITHDRAWN) {
+        decide(model, current.version(), Mark.WITHDRAWN);
+      }
+    } else if (waiting != 0 && isOut.test(waiting)) {
+      decide(model, current.version(), current.mark());
+    }
+  }
+
+  private void lowerOldCopies(String model, long oldCopies) {
+    VersionEntry push = waitingPush(model);
+    if (oldCopies < push.oldCopies()) {
+      write(Decision.Kind.PUSH, model, push.next(push.version(), Mark.PLAIN, oldCopies));
+    }
+  }
+
+  private void remember(String model, long version, boolean byHand) {
+    unloads.put(
+        new VersionKey(model, version),
+        new Unload(
+            byHand, entry(Decision.Kind.VERSION, model), nanoClock.getAsLong() + UNLOAD_NANOS));
+  }
+
+  private void switchSite(String model, Copies held) {
+    VersionEntry mesh = entry(Decision.Kind.VERSION, model);
+    VersionEntry site = entry(Decision.Kind.SITE_VERSION, model);
+    if (site.version() == 0 && mesh.version() != 0) {
+      // The site may be keeping an older version, of which this node has not heard yet.
+      write(
+          Decision.Kind.SITE_VERSION, model, new VersionEntry(0, 0, mesh.version(), Mark.PLAIN, 0));
+    } else if (mesh.version() == 0 || mesh.version() == site.version()) {
+      kept.remove(model);
+    } else if (!keepsOld(model, site.version(), mesh, held)) {
+      kept.remove(model);
+      write(Decision.Kind.SITE_VERSION, model, mesh);
+    }
+  }
+
+  /** True if the site goes on with its own copy, so that it does not depend on its link. */
+  private boolean keepsOld(String model, long old, VersionEntry mesh, Copies held) {
+    Copies near = held.where(Copy::isAtOwnSite);
+    boolean inReach = held.has(mesh.version(), Copy::answers);
+    if (near.has(mesh.version(), Copy::isServed) || (inReach && mesh.mark() == Mark.AT_ONCE)) {
+      return false;
+    }
+    if (near.has(old, copy -> copy.isActive() && (copy.present() || !inReach))) {
+      kept.put(model, OptionalLong.empty());
+      return true;
+    }
+    OptionalLong gone = kept.get(model);
+    if (gone == null || unloads.containsKey(new VersionKey(model, old))) {
+      return false;
+    }
+    long sinceNanos = gone.orElse(nanoClock.getAsLong());
+    kept.put(model, OptionalLong.of(sinceNanos));
+    return nanoClock.getAsLong() - sinceNanos < RESTART_NANOS;
+  }
+
+  /** A decision may arrive before gossip shows its holder. Requests must not fail meanwhile. */
+  private void publish(String model, Copies held) {
+    long version = siteVersion(model);
+    Answering before = answering.get(model);
+    if (before != null
+        && before.version() != version
+        && held.has(before.version(), Copy::answers)
+        && !held.has(version, Copy::isServed)
+        && nanoClock.getAsLong() - unseen.computeIfAbsent(model, first -> nanoClock.getAsLong())
+            < GOSSIP_NANOS) {
+      return;
+    }
+    unseen.remove(model);
+    answering.put(
+        model,
+        new Answering(
+            version,
+            entry(Decision.Kind.VERSION, model).mark() == Mark.WITHDRAWN,
+            held.versions(Copy::isInService),
+            held.versions(copy -> true)));
+  }
+
+  /** True if an operator took the version out of service, or no holder has loaded it again. */
+  private static boolean isOutOfService(VersionEntry current, Copies held) {
+    long version = current.version();
+    return current.mark() == Mark.WITHDRAWN
+        ? !held.has(version, Copy::answers)
+        : held.has(version, Copy::present) && !held.has(version, Copy::isInService);
+  }
+
+  private static boolean isLost(VersionEntry current, Copies held) {
+    return !held.has(current.version(), copy -> true);
+  }
+
+  private long siteVersion(String model) {
+    long site = entry(Decision.Kind.SITE_VERSION, model).version();
+    return site != 0 ? site : decided(model);
+  }
+
+  private VersionEntry waitingPush(String model) {
+    VersionEntry push = entry(Decision.Kind.PUSH, model);
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    return push.isLaterThan(current) && push.version() != current.version()
+        ? push
+        : VersionEntry.NONE;
+  }
+
+  private VersionEntry latest(String model) {
+    VersionEntry push = entry(Decision.Kind.PUSH, model);
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    return push.isLaterThan(current) ? push : current;
+  }
+
+  private void decide(String model, long version, Mark mark) {
+    write(Decision.Kind.VERSION, model, latest(model).next(version, mark, 0));
+  }
+
+  private VersionEntry entry(Decision.Kind kind, String model) {
+    return VersionEntry.of(register.get(kind, model));
+  }
+
+  private void write(Decision.Kind kind, String model, VersionEntry entry) {
+    register.merge(entry.as(kind, model));
+  }
+
+  private Copies copiesOf(String model) {
+    return copies.get().getOrDefault(model, Copies.NONE);
+  }
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.models;
+
+import io.rhizome.node.core.decisions.NameVersions;
+import java.util.concurrent.CompletableFuture;
+
+/** Hears of the changes of this node's models that may move a name. */
+public interface ModelActs {
+  ModelActs NONE = new ModelActs() {};
+
+  /** A push or a bundle has brought a version, which is served now. May block on the disk. */
+  default void onPushed(String model, long version) {}
+
+  /** An operator has loaded a version. May block on the disk. */
+  default void onLoaded(String model, long version) {}
+
+  /**
+   * An operator is about to unload a version, or all for 0. Completes once the unload may begin,
+   * with true if requests have left the version.
+   */
+  default CompletableFuture<Boolean> onUnloading(
+      String model, long version, NameVersions.Reach reach) {
+    return CompletableFuture.completedFuture(false);
+  }
+
+  /** The node has stopped serving a version on purpose. */
+  default void onReleased(String model, long version) {}
+}

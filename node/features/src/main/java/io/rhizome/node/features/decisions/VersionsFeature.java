@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.decisions;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.core.decisions.Copies;
+import io.rhizome.node.core.decisions.NameVersions;
+import io.rhizome.node.core.models.ModelActs;
+import io.rhizome.node.core.models.Models;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.store.Digest;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives {@link NameVersions}. If this node serves a version that its site has kept after the mesh
+ * has switched, it also fetches the new one, unless that would cross a metered link.
+ */
+public final class VersionsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(VersionsFeature.class);
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** The time for the peers to hear that a name has moved, before its old version is unloaded. */
+  private static final Duration SPREAD_TIME = Duration.ofMillis(500);
+
+  private static final long RETRY_NANOS = 30_000_000_000L;
+
+  /** A site that is behind for less time is no problem: it is fetching the new version. */
+  private static final long PATIENCE_NANOS = 60_000_000_000L;
+
+  private final VersionsContext node;
+  private final PlacementFeature placement;
+  private final KnownCopies copies;
+  private final NameVersions versions;
+  private final RoundDriver driver;
+  private final AtomicBoolean stepWaits = new AtomicBoolean();
+  private final AtomicBoolean decisionsChanged = new AtomicBoolean(true);
+
+  /** The models whose old version this node serves to its site. */
+  private final Map<String, Lag> lags = new ConcurrentSkipListMap<>();
+
+  private volatile boolean started;
+  private volatile boolean waitsForTime;
+
+  /** The copies at the latest update. Confined to the driver. */
+  private Map<String, Copies> seen = Map.of();
+
+  /** The time since which a site is behind, and the latest attempt to end that. */
+  private record Lag(long sinceNanos, long retryNanos, CompletableFuture<?> fetch) {}
+
+  public VersionsFeature(VersionsContext node, PlacementFeature placement) {
+    this.node = node;
+    this.placement = placement;
+    copies = new KnownCopies(node, placement::hasStandbys);
+    versions = new NameVersions(node.decisions().register(), copies, node.runtime()::nanos);
+    driver = node.shutdown().add(node.runtime().rounds("versions", new Rounds()));
+    node.names().decideBy(versions, node.decisions()::heard);
+    node.models().setActs(new Acts());
+    placement.onRulesChange(
+        () -> {
+          driver.execute(copies::onPolicyChange);
+          requestStep();
+        });
+    node.decisions()
+        .onChange(
+            decision -> {
+              decisionsChanged.set(true);
+              requestStep();
+            });
+  }
+
+  @Override
+  public void start() {
+    started = true;
+    node.membership().onChange(view -> requestStep());
+    requestStep();
+  }
+
+  private void requestStep() {
+    if (started && !stepWaits.getAndSet(true)) {
+      driver.execute(this::step);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // KnownCopies returns the same map until a copy changes.
+  private void step() {
+    stepWaits.set(false);
+    Map<String, Copies> now = copies.get();
+    boolean decided = decisionsChanged.getAndSet(false);
+    if (decided || now != seen || waitsForTime) {
+      seen = now;
+      boolean heard = node.decisions().heard().isDone();
+      waitsForTime = versions.update(heard) || !heard;
+    }
+    if (decided) {
+      placement.onVersionsChange();
+    }
+    catchUp();
+    driver.wake();
+  }
+
+  private void catchUp() {
+    long nowNanos = node.runtime().nanos();
+    Set<String> behind = new HashSet<>();
+    for (Residency held : node.models().resident()) {
+      String model = held.model();
+      if (held.state().isServed()
+          && held.version() == versions.used(model)
+          && versions.isSiteBehind(model)
+          && !node.names().isSetByPolicy(model)) {
+        behind.add(model);
+        Lag lag =
+            lags.computeIfAbsent(
+                model,
+                first -> new Lag(nowNanos, nowNanos, CompletableFuture.completedFuture(null)));
+        if (lag.fetch().isDone() && nowNanos - lag.retryNanos() >= 0 && mayFetch(model)) {
+          lags.put(model, new Lag(lag.sinceNanos(), nowNanos + RETRY_NANOS, fetch(held)));
+        }
+      }
+    }
+    lags.keySet().retainAll(behind);
+  }
+
+  /** True if this node may load the new version, and gets it without a metered link. */
+  private boolean mayFetch(String model) {
+    long version = versions.decided(model);
+    return placement.obstacleToLoad(model).isEmpty()
+        && node.membership().get().members().values().stream()
+            .filter(member -> member.status().usable())
+            .filter(
+                member ->
+                    member.id().equals(node.id()) || !node.links().to(member.id()).isMetered())
+            .flatMap(member -> member.state().models().stream())
+            .anyMatch(held -> held.model().equals(model) && held.version() == version);
+  }
+
+  /** The new copy is pinned if an operator had pinned the old one. */
+  private CompletableFuture<?> fetch(Residency old) {
+    Models models = node.models();
+    Digest id = Digest.parse(old.manifest());
+    long version = versions.decided(old.model());
+    CompletableFuture<?> load =
+        models.isPinned(id) && !models.isOnlyPushed(id)
+            ? models.load(old.model(), version, progress -> {})
+            : models.place(old.model(), version, true, progress -> {});
+    return load.whenComplete(
+        (done, error) -> {
+          if (error != null) {
+            log.warn("cannot load version {} of {}: {}", version, old.model(), error.getMessage());
+          }
+        });
+  }
+
+  @Override
+  public List<Problem> problems() {
+    long nowNanos = node.runtime().nanos();
+    return lags.entrySet().stream()
+        .filter(lag -> nowNanos - lag.getValue().sinceNanos() >= PATIENCE_NANOS)
+        .map(lag -> problem(lag.getKey()))
+        .toList();
+  }
+
+  private Problem problem(String model) {
+    long version = versions.decided(model);
+    return ProblemKind.VERSION_CONFLICT.of(
+        model,
+        node.advertisement().labels().getOrDefault("site", ""),
+        "this site answers with version %d of %s, because it lacks version %d"
+            .formatted(versions.used(model), model, version),
+        "run `rhizome model load %s --version %d --on %s`, or bring the version by a bundle"
+            .formatted(model, version, Problem.THIS_NODE));
+  }
+
+  @Override
+  public void drain() {
+    driver.close();
+  }
+
+  private final class Acts implements ModelActs {
+    @Override
+    public void onPushed(String model, long version) {
+      versions.onPushed(model, version);
+      node.decisions().saved().join();
+    }
+
+    @Override
+    public void onLoaded(String model, long version) {
+      versions.onLoaded(model, version);
+      node.decisions().saved().join();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> onUnloading(
+        String model, long version, NameVersions.Reach reach) {
+      boolean moved = versions.onUnloading(model, version, reach);
+      decisionsChanged.set(true);
+      requestStep();
+      return moved
+          ? node.decisions()
+              .saved()
+              .thenApplyAsync(saved -> true, node.runtime().delayed(SPREAD_TIME))
+          : CompletableFuture.completedFuture(false);
+    }
+
+    @Override
+    public void onReleased(String model, long version) {
+      versions.onReleased(model, version);
+      decisionsChanged.set(true);
+      requestStep();
+    }
+  }
+
+  private final class Rounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return waitsForTime || !lags.isEmpty();
+    }
+
+    @Override
+    public void runRound() {
+      step();
+    }
+
+    @Override
+    public long intervalNanos() {
+      return (waitsForTime ? 1 : RoundDriver.SLEEP_ROUNDS) * INTERVAL.toNanos();
+    }
+  }
+}
