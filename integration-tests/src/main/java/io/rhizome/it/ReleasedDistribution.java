@@ -15,8 +15,8 @@ import java.util.List;
  * @param commit names the release, and its folder
  */
 public record ReleasedDistribution(Checkout checkout, String commit) {
-  /** The last release, 0.5. Benchmarks compare the build with it, and real storms run it. */
-  public static final String LAST = "85e504f";
+  /** The last release, 0.6. Benchmarks compare the build with it, and real storms run it. */
+  public static final String LAST = "3c4a2c8";
 
   /**
    * Release 0.3, after which all published results were measured. Each of them names it, so

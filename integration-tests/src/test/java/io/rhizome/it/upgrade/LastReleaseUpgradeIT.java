@@ -118,7 +118,7 @@ final class LastReleaseUpgradeIT {
     }
 
     private void aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits() throws Exception {
-      assertThat(applyTenant("early").err()).contains("not recorded for --prune");
+      assertThat(applyTenant("early").err()).isEmpty();
       mesh.operate(OFFICE, "upgrade", "resume");
       awaitAtShip("proving");
       mesh.operate(SHIP, "node", "pause");

@@ -33,6 +33,9 @@ record Release(Checkout checkout, String commit) {
    */
   static final String FOURTH = "1813775";
 
+  /** Release 0.5, whose nodes run on the mesh of {@link #THIRD} too. */
+  static final String FIFTH = "85e504f";
+
   /**
    * The only release that runs beside the build. Its nodes run on the mesh of {@link #THIRD} too.
    */

@@ -135,21 +135,31 @@ final class StoredMeshIT {
   @Test
   @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
   void opensWhatTheFourthReleaseWroteBeforeAllNodesStopped() throws Exception {
+    assertOpensWhatWasWrittenBy(Release.FOURTH);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
+  void opensWhatTheFifthReleaseWroteBeforeAllNodesStopped() throws Exception {
+    assertOpensWhatWasWrittenBy(Release.FIFTH);
+  }
+
+  private static void assertOpensWhatWasWrittenBy(String release) throws Exception {
     Checkout checkout = Checkout.find();
     try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh()) {
       mesh.own(Release.startEngine(mesh));
-      Path fourth =
-          new Release(checkout, Release.FOURTH)
+      Path earlier =
+          new Release(checkout, release)
               .distribution()
-              .unpackInto(mesh.directory().resolve("fourth"));
-      mesh.nodes().forEach(node -> node.useLauncher(fourth));
+              .unpackInto(mesh.directory().resolve("earlier"));
+      mesh.nodes().forEach(node -> node.useLauncher(earlier));
       mesh.startAll();
       mesh.awaitMembers();
       RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
       String item = Files.readString(checkout.seven()).replace("\n", "") + "\n";
-      await("job").until(() -> rest.submit("fourth", "digits", item.repeat(FINISHED_ITEMS)));
-      await("job").until(() -> rest.done("fourth") == FINISHED_ITEMS);
-      String key = mesh.operate(3, "key", "create", "fourth").out().strip();
+      await("job").until(() -> rest.submit("earlier", "digits", item.repeat(FINISHED_ITEMS)));
+      await("job").until(() -> rest.done("earlier") == FINISHED_ITEMS);
+      String key = mesh.operate(3, "key", "create", "earlier").out().strip();
 
       for (NodeProcess node : mesh.nodes()) {
         node.terminate();
@@ -162,7 +172,7 @@ final class StoredMeshIT {
 
       byte[] seven = Files.readAllBytes(checkout.sevenImage());
       await("key").until(() -> rest.infer("prod", seven, key).endsWith(":7"));
-      assertEachItemHasOneResult(rest, "fourth", FINISHED_ITEMS);
+      assertEachItemHasOneResult(rest, "earlier", FINISHED_ITEMS);
     }
   }
 
