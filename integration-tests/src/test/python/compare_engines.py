@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sends the same calls of the stock clients to an engine and to a node, and compares what they get.
 
-Usage: compare_engines.py ollama|llama.cpp ENGINE_URL NODE_URL MODEL [OLLAMA_PROGRAM]
+Usage: compare_engines.py ollama|llama.cpp|long ENGINE_URL NODE_URL MODEL [OLLAMA_PROGRAM]
+
+With `long`, the chats have 300 tokens. They must fit the context of the Ollama at ENGINE_URL.
 """
 
 import difflib
@@ -113,7 +115,7 @@ def ollama_calls(model):
         ),
         "ollama chat": lambda c: list(c.ollama.chat(model, HELLO, stream=True, options=OPTIONS)),
         "ollama generate": lambda c: c.ollama.generate(model, "One", options=OPTIONS),
-        "ollama chat beyond the context": lambda c: c.ollama.chat(model, history, options=OPTIONS),
+        "ollama chat beyond the context": lambda c: c.ollama.chat(model, history, options={**OPTIONS, "num_ctx": 256}),
         "ollama name in capitals": lambda c: c.ollama.show(model.upper()).details,
         "ollama bad format!": lambda c: c.ollama.chat(model, HELLO, format={"type": "nonsense"}),
         "ollama show": lambda c: c.ollama.show(model),
@@ -125,6 +127,28 @@ def ollama_calls(model):
         "command ps": lambda c: c.row(model, "ps"),
         "command version": lambda c: c.command("--version"),
         "ollama embed beyond the context": lambda c: c.ollama.embed(model, LONG, dimensions=4),
+    }
+
+
+def long_calls(model):
+    """Chats whose answers and counts of tokens change if their first message is dropped."""
+    notes = "My locker code is 4711. " + LONG[:1125]
+    history = [{"role": "user", "content": notes}, {"role": "assistant", "content": "Yes."}, *HELLO]
+    chat = {"model": model, "messages": history, **FEW}
+    message = {"model": model, "messages": history, "max_tokens": 3, "extra_body": {"temperature": 0}}
+    response = {"model": model, "input": history, "max_output_tokens": 3, "temperature": 0}
+    usage = {"stream": True, "stream_options": {"include_usage": True}}
+    return {
+        "chat": lambda c: c.openai.chat.completions.create(**chat),
+        "chat stream": lambda c: list(c.openai.chat.completions.create(**chat, **usage)),
+        "response": lambda c: c.openai.responses.create(**response),
+        "response stream": lambda c: list(c.openai.responses.create(stream=True, **response)),
+        "message": lambda c: c.anthropic.messages.create(**message),
+        # The first event has only Ollama's guess of the prompt's tokens.
+        "message stream": lambda c: list(c.anthropic.messages.create(stream=True, **message))[1:],
+        "ollama chat": lambda c: list(c.ollama.chat(model, history, stream=True, options=OPTIONS)),
+        "completion": lambda c: c.openai.completions.create(model=model, prompt=notes + "My code is", **FEW),
+        "ollama generate": lambda c: c.ollama.generate(model, notes + "My code is", options=OPTIONS),
     }
 
 
@@ -159,7 +183,8 @@ def outcome(call, clients):
     try:
         return {"answer": plain(call(clients))}
     except (openai.APIStatusError, anthropic.APIStatusError) as error:
-        return {"status": error.status_code, "body": error.response.text}
+        is_json = "json" in error.response.headers.get("content-type", "")
+        return {"status": error.status_code, "body": error.response.json() if is_json else error.response.text}
     except ollama.ResponseError as error:
         return {"status": error.status_code, "body": error.error}
 
@@ -170,6 +195,8 @@ def differences(name, call, engine, node):
         return [f"the engine itself gave {expected}"]
     if expected.get("status", 0) >= 500:
         expected["status"] = 400  # The request is at fault.
+    if name.endswith("beyond the context!"):
+        expected["body"]["error"]["code"] = "context_length_exceeded"
     lines = [json.dumps(each, indent=1, sort_keys=True).splitlines() for each in (expected, outcome(call, node))]
     return list(difflib.unified_diff(*lines, "engine", "node", lineterm=""))
 
@@ -185,7 +212,7 @@ def await_loaded(node, model):
 
 def main(kind, engine_url, node_url, model, program=None):
     engine, node = Clients(engine_url, program), Clients(node_url, program)
-    calls = ollama_calls(model) if kind == "ollama" else llama_calls(model)
+    calls = {"ollama": ollama_calls, "llama.cpp": llama_calls, "long": long_calls}[kind](model)
     calls["chat"](engine)
     await_loaded(node, model)
     different = 0

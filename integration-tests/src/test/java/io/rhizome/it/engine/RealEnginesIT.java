@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,6 +102,10 @@ final class RealEnginesIT {
   }
 
   private void startOllama(String url) throws IOException {
+    startOllama(url, CONTEXT_TOKENS);
+  }
+
+  private void startOllama(String url, String contextTokens) throws IOException {
     launch(
         url,
         List.of(ollama(), "serve"),
@@ -114,7 +119,7 @@ final class RealEnginesIT {
             "OLLAMA_KEEP_ALIVE",
             "30m",
             "OLLAMA_CONTEXT_LENGTH",
-            CONTEXT_TOKENS));
+            contextTokens));
   }
 
   private void startLlama(String url) throws IOException {
@@ -187,9 +192,50 @@ final class RealEnginesIT {
     assertThat(compare("llama.cpp", llamaUrl, LLAMA_MODEL)).endsWith(" calls, 0 different");
   }
 
-  /** These tests come last, because they give the entry node engines of its own. */
+  /** The reference is an Ollama whose own context holds the chats. */
   @Test
   @Order(3)
+  void aLongChatIsReadWholeByTheOllamaThatFitsOrElseWithALargerContext()
+      throws IOException, InterruptedException {
+    String largeUrl = freeUrl();
+    startOllama(largeUrl, "1024");
+    awaitPage(largeUrl + "/v1/models", "owned_by");
+    mesh.operate(1, "engine", "add", largeUrl);
+
+    assertThat(compare("long", largeUrl, OLLAMA_MODEL)).endsWith("9 calls, 0 different");
+    awaitPage(ollamaUrl + "/api/ps", "\"context_length\":" + CONTEXT_TOKENS);
+
+    mesh.operate(1, "engine", "rm", largeUrl);
+    assertThat(compare("long", largeUrl, OLLAMA_MODEL)).endsWith("9 calls, 0 different");
+    kill(Objects.requireNonNull(engines.remove(largeUrl)));
+
+    String text = "7".repeat(9000); // Each digit is a token, and the model reads 8,192 at most.
+    assertThat(post("/v1/embeddings", "\"input\":\"" + text + "\"").body())
+        .contains("context_length_exceeded", "is 256 tokens");
+    String chat = "\"messages\":[{\"role\":\"user\",\"content\":\"" + text + "\"}";
+    assertThat(post("/v1/chat/completions", chat + "]").body())
+        .contains("context_length_exceeded", "is 8192 tokens");
+    HttpResponse<String> cut =
+        post(
+            "/api/chat",
+            chat
+                + ",{\"role\":\"assistant\",\"content\":\"Yes.\"},{\"role\":\"user\",\"content\":\"Hi\"}]");
+    assertThat(cut.headers().firstValue("rhizome-truncated")).as(cut.body()).hasValue("0");
+  }
+
+  private HttpResponse<String> post(String path, String members)
+      throws IOException, InterruptedException {
+    String body = "{\"model\":\"%s\",%s}".formatted(OLLAMA_MODEL, members);
+    return http.send(
+        HttpRequest.newBuilder(URI.create(nodeUrl() + path))
+            .POST(HttpRequest.BodyPublishers.ofString(body))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  /** These tests come last, because they give the entry node engines of its own. */
+  @Test
+  @Order(4)
   void aStreamOutlivesLlamaCpp() throws IOException, InterruptedException {
     List<String> calls =
         Stream.of("chat", "completion", "message")
@@ -201,7 +247,7 @@ final class RealEnginesIT {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   void aStreamOutlivesOllamaUnlessItsTemplateClosesTheTurn()
       throws IOException, InterruptedException {
     List<String> calls =

@@ -2,6 +2,7 @@
 package io.rhizome.node.core.engines;
 
 import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +86,12 @@ public record EngineFailure(
   /** Returns this failure with the engine's response in another form. */
   public EngineFailure with(@Nullable ErrorResponse other) {
     return new EngineFailure(kind, message, retryNanos, other, reasons);
+  }
+
+  /** Returns this failure with a further reason. */
+  public EngineFailure because(Reason more) {
+    return new EngineFailure(
+        kind, message, retryNanos, response, Reasons.union(reasons, Set.of(more)));
   }
 
   /** Ends a request that no engine has received, and returns its call. */

@@ -22,8 +22,14 @@ import java.util.regex.Pattern;
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
 public record EngineRequest(String method, String path, Map<String, String> headers, byte[] body) {
-  /** The header that makes a node give the request to its engines, whatever it expects of them. */
+  /**
+   * The header that makes a node give the request to its engines, whatever it expects of them, and
+   * with a larger context if need be.
+   */
   public static final String INSIST = "rhizome-insist";
+
+  /** The value of {@link #INSIST} once no engine has read the whole prompt. */
+  private static final String FULLY = "fully";
 
   /** The query of a request for the rest of an answer. */
   public static final String CONTINUE_QUERY = "?_method=continue";
@@ -64,10 +70,13 @@ public record EngineRequest(String method, String path, Map<String, String> head
     return fields.model().equals(Optional.of(name)) ? body : fields.withModel(name);
   }
 
-  /** Returns this request in a form that no node {@linkplain EngineFailure#declined declines}. */
+  /**
+   * Returns this request for another round, after nodes {@linkplain EngineFailure#declined
+   * declined} it. The first call makes it insist, the second insist fully.
+   */
   public EngineRequest insisting() {
     Map<String, String> more = new HashMap<>(headers);
-    more.put(INSIST, "true");
+    more.put(INSIST, insists() ? FULLY : "true");
     return new EngineRequest(method, path, more, body);
   }
 
@@ -78,6 +87,19 @@ public record EngineRequest(String method, String path, Map<String, String> head
 
   public boolean insists() {
     return headers.containsKey(INSIST);
+  }
+
+  /**
+   * Returns whether no node may decline the request. An engine may then cut it, if its API does.
+   */
+  public boolean insistsFully() {
+    return FULLY.equals(headers.get(INSIST));
+  }
+
+  /** The path without its query. */
+  public String route() {
+    int query = path.indexOf('?');
+    return query < 0 ? path : path.substring(0, query);
   }
 
   /** Returns whether the body is too large to be parsed on an event loop. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the answer to a small request of the node's own. */
 public final class WholeAnswer implements EngineListener {
@@ -18,10 +19,16 @@ public final class WholeAnswer implements EngineListener {
   private final DeferredCall call = new DeferredCall();
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private boolean refused;
+  private volatile @Nullable EngineFailure failure;
 
   public WholeAnswer(Function<EngineListener, StreamHandle> send) {
     call.request(1);
     call.set(send.apply(this));
+  }
+
+  /** The reason why {@link #body} has failed; null if it has not. */
+  public @Nullable EngineFailure failure() {
+    return failure;
   }
 
   public void cancel() {
@@ -50,6 +57,7 @@ public final class WholeAnswer implements EngineListener {
 
   @Override
   public void onFailed(EngineFailure failure) {
+    this.failure = failure;
     body.completeExceptionally(new IOException(failure.message()));
   }
 }

@@ -11,6 +11,8 @@ import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.context.OllamaContexts;
+import io.rhizome.node.features.engines.context.OllamaModel;
 import io.rhizome.node.features.engines.continuation.TurnProbes;
 import io.rhizome.node.features.engines.http.EngineHttp;
 import io.rhizome.node.features.engines.probe.EngineHealth;
@@ -35,6 +37,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -67,6 +70,9 @@ final class AttachedEngine {
 
   /** The estimates of the engine's caches, by the same names. See {@link EngineChoice}. */
   private final Map<String, EngineCache> caches = new ConcurrentHashMap<>();
+
+  /** What is known of an Ollama's contexts, by the same names. */
+  private final Map<String, OllamaContexts> contexts = new ConcurrentHashMap<>();
 
   private final PrefixIndex prefixes = new PrefixIndex();
 
@@ -293,6 +299,7 @@ final class AttachedEngine {
         .entrySet()
         .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
     caches.keySet().retainAll(served);
+    contexts.keySet().retainAll(served);
     if (served.isEmpty()) {
       turnProbes.forget();
     }
@@ -371,14 +378,40 @@ final class AttachedEngine {
         : forecaster.forecast(model, capacityBytes);
   }
 
+  /** Describes a model of an Ollama. */
+  OllamaModel ollamaModel(EngineModel model) {
+    String name = model.ownName();
+    return new OllamaModel(
+        inspector.shown(name),
+        model.contextTokens(),
+        contexts.computeIfAbsent(name, first -> new OllamaContexts()),
+        () -> inspector.askContextTokens(name),
+        clock);
+  }
+
+  /** The requests that one slot of the engine runs, one after the other, for one answer. */
+  interface Turn {
+    StreamHandle start(
+        BiFunction<EngineRequest, EngineListener, StreamHandle> engine, EngineListener reply);
+  }
+
   /** Sends a request for a model that it serves, when the engine has a slot for it. */
   StreamHandle send(
       EngineModel model, EngineRequest request, Requester requester, EngineListener reply) {
+    return EnginePaths.runsModel(request)
+        ? send(model, request, requester, (engine, answer) -> engine.apply(request, answer), reply)
+        : sendNow(http.currentLoop(), request, reply);
+  }
+
+  /** Starts the turn for a request when the engine has a slot for it. */
+  StreamHandle send(
+      EngineModel model,
+      EngineRequest request,
+      Requester requester,
+      Turn turn,
+      EngineListener reply) {
     // Any loop may admit a waiting request. Its tokens must still arrive on the loop of its client.
     EventLoop loop = http.currentLoop();
-    if (!EnginePaths.runsModel(request)) {
-      return sendNow(loop, request, reply);
-    }
     return queues
         .computeIfAbsent(
             model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
@@ -386,7 +419,10 @@ final class AttachedEngine {
             model,
             request,
             requester,
-            queued -> sendNow(loop, request, forecaster.follow(model, requester.prompt(), queued)),
+            queued ->
+                turn.start(
+                    (sent, answer) -> sendNow(loop, sent, answer),
+                    forecaster.follow(model, requester.prompt(), queued)),
             reply);
   }
 

@@ -11,16 +11,25 @@ import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.context.FittedChat;
+import io.rhizome.node.features.engines.context.FittedTexts;
+import io.rhizome.node.features.engines.context.OllamaModel;
 import io.rhizome.node.features.engines.continuation.ContinuedCall;
 import io.rhizome.node.features.engines.continuation.ContinuingEngine;
 import io.rhizome.node.features.engines.probe.EngineKind;
 import io.rhizome.node.features.engines.tenants.StoredResponses;
 import io.rhizome.node.features.engines.translate.Dialect;
+import io.rhizome.node.features.engines.translate.Fields;
+import io.rhizome.node.features.engines.translate.OllamaRequest;
 import io.rhizome.node.features.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param origins gives the origin of an engine's responses, with the model's name in the mesh
  */
 record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> origins) {
+  private static final Set<String> EMBEDDINGS = Set.of("/api/embed", "/v1/embeddings");
+
   /** Parses the body, so a large request must be adapted off the event loops. */
   AdaptedRequest adapt(EngineRequest request, Offer offer, Requester requester)
       throws MalformedException {
@@ -39,23 +50,77 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
     if (request.continues()) {
       return ContinuedCall.adapt(request, continuing(offer, kind), requester);
     }
+    // Ollama's cloud refuses what is too long.
+    boolean cuts = kind == EngineKind.OLLAMA && !offer.model().origin().isRemote();
+    boolean embeds = request.method().equals("POST") && EMBEDDINGS.contains(request.route());
+    BiFunction<EngineRequest, EngineListener, StreamHandle> engine =
+        embeds
+            ? fittingTexts(request, offer, kind, requester)
+            : (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply);
     if (Translator.isOllama(request)
         ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
-        : kind == null && Translator.asksForDimensions(request)) {
+        : kind == EngineKind.OLLAMA
+            ? embeds
+            : kind == null && Translator.asksForDimensions(request)) {
       return new Translator(
-              request,
-              offer.model(),
-              dialect(kind),
-              requester,
-              threads,
-              threads.loops().runtime().wall(),
-              (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply))
+              request, offer.model(), dialect(kind), requester, threads, wall(), engine)
           .translate();
     }
     EngineRequest named = request.withModel(offer.model().requestName());
-    return request.path().startsWith("/v1/responses")
-        ? StoredResponses.adapt(named, origin(request, offer))
-        : AdaptedRequest.plain(named);
+    AdaptedRequest adapted =
+        request.path().startsWith("/v1/responses")
+            ? StoredResponses.adapt(named, origin(request, offer))
+            : AdaptedRequest.plain(named);
+    if (embeds) {
+      return through(adapted, answer -> engine.apply(adapted.request(), answer));
+    }
+    return cuts && OllamaRequest.mayBeCut(request)
+        ? fittingChat(adapted, offer, requester)
+        : adapted;
+  }
+
+  private AdaptedRequest fittingChat(AdaptedRequest adapted, Offer offer, Requester requester)
+      throws MalformedException {
+    EngineRequest request = adapted.request();
+    OllamaModel model = offer.engine().ollamaModel(offer.model());
+    if (model.takesUnchanged(request)) {
+      return adapted;
+    }
+    OllamaRequest own =
+        OllamaRequest.read(request, model.shown().thinks(), requester, wall()).orElse(null);
+    if (own == null) {
+      return AdaptedRequest.failing(request, EngineFailure.noMemory());
+    }
+    AttachedEngine.Turn turn =
+        (engine, reply) -> new FittedChat(own, model, requester, threads, engine, reply).start();
+    return through(
+        adapted, answer -> offer.engine().send(offer.model(), request, requester, turn, answer));
+  }
+
+  private BiFunction<EngineRequest, EngineListener, StreamHandle> fittingTexts(
+      EngineRequest asked, Offer offer, @Nullable EngineKind kind, Requester requester) {
+    Boolean truncate = Fields.Survey.of(asked.body()).truncate();
+    FittedTexts.Engine engine =
+        new FittedTexts.Engine(
+            kind == null ? EngineKind.LLAMA_CPP : kind,
+            threads,
+            kind == EngineKind.OLLAMA
+                ? offer.engine().ollamaModel(offer.model()).askLoadedTokens()
+                : () -> CompletableFuture.completedFuture(offer.model().contextTokens()),
+            (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply));
+    return (sent, reply) ->
+        new FittedTexts(engine, asked, truncate, sent, requester, reply).start();
+  }
+
+  /** Returns a request that reaches the engine in another way. */
+  private static AdaptedRequest through(
+      AdaptedRequest adapted, Function<EngineListener, StreamHandle> engine) {
+    return new AdaptedRequest(
+        adapted.request(), (unused, reply) -> adapted.relay().start(engine, reply));
+  }
+
+  private InstantSource wall() {
+    return threads.loops().runtime().wall();
   }
 
   private ContinuingEngine continuing(Offer offer, @Nullable EngineKind kind) {
@@ -107,6 +172,7 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
     return switch (kind == null ? EngineKind.LLAMA_CPP : kind) {
       case LLAMA_CPP -> Dialect.LLAMA_CPP;
       case LM_STUDIO -> Dialect.LM_STUDIO;
+      case OLLAMA -> Dialect.OLLAMA;
       case VLLM -> Dialect.VLLM;
       case SGLANG -> Dialect.SGLANG;
       default -> Dialect.OPENAI;

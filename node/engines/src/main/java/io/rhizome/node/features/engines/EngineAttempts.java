@@ -9,9 +9,12 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.context.ContextErrors;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -31,9 +34,14 @@ final class EngineAttempts implements StreamHandle {
 
   private static final int FIRST_ERROR_STATUS = 400;
 
-  private final Iterator<Offer> offers;
+  private Iterator<Offer> offers;
+
+  /** The engines that have declined the request in this round. */
+  private List<Offer> declining = new ArrayList<>();
+
+  private final boolean alone;
   private final Consumer<Offer> onAnswered;
-  private final EngineRequest request;
+  private EngineRequest request;
   private final Requester requester;
   private final EngineAdapter adapter;
   private final EngineListener reply;
@@ -49,10 +57,12 @@ final class EngineAttempts implements StreamHandle {
   /**
    * Gives the request to these engines, of which there is at least one.
    *
+   * @param alone whether no other node has the model, so that this one insists when all decline
    * @param onAnswered receives the engine that begins a successful answer
    */
   EngineAttempts(
       List<Offer> offers,
+      boolean alone,
       Consumer<Offer> onAnswered,
       EngineRequest request,
       Requester requester,
@@ -61,7 +71,9 @@ final class EngineAttempts implements StreamHandle {
     this.adapter = adapter;
     this.offers = offers.iterator();
     this.onAnswered = onAnswered;
-    this.request = request;
+    this.alone = alone;
+    // The only engine need not wait for others.
+    this.request = alone && offers.size() == 1 ? request.insisting().insisting() : request;
     this.requester = requester;
     this.reply = reply;
   }
@@ -74,16 +86,17 @@ final class EngineAttempts implements StreamHandle {
     Offer offer = offers.next();
     current = StreamHandle.NONE;
     try {
-      adapter.threads().execute(request.isLarge(), () -> adapt(offer));
+      EngineRequest ofRound = request;
+      adapter.threads().execute(request.isLarge(), () -> adapt(ofRound, offer));
     } catch (RejectedExecutionException e) {
       reply.onFailed(EngineFailure.noMemory());
     }
   }
 
   /** Gives the request the form that the engine takes. Runs on any thread. */
-  private void adapt(Offer offer) {
+  private void adapt(EngineRequest ofRound, Offer offer) {
     try {
-      AdaptedRequest adapted = adapter.adapt(request, offer, requester);
+      AdaptedRequest adapted = adapter.adapt(ofRound, offer, requester);
       context.execute(() -> send(offer, adapted));
     } catch (MalformedException e) {
       EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
@@ -105,6 +118,20 @@ final class EngineAttempts implements StreamHandle {
       current.request(allowed);
     } else {
       reply.onFailed(EngineFailure.noMemory());
+    }
+  }
+
+  /** Ends a round in which no engine has answered. An engine that is full may answer later. */
+  private void endRound(EngineFailure failure) {
+    if (declining.isEmpty() || failure.kind() == Kind.OVERLOADED) {
+      reply.onFailed(failure);
+    } else if (alone) {
+      offers = declining.iterator();
+      declining = new ArrayList<>();
+      request = request.insisting();
+      next();
+    } else {
+      reply.onFailed(failure.because(Reason.ENGINE_DECLINED));
     }
   }
 
@@ -142,13 +169,13 @@ final class EngineAttempts implements StreamHandle {
             if (status < FIRST_ERROR_STATUS) {
               onAnswered.accept(offer);
             }
-            reply.onHead(status, withWeights(status, headers));
+            reply.onHead(status, withWeights(headers));
           });
     }
 
-    /** Names the weights of a stream, so that only an engine with the same ones continues it. */
-    private Map<String, String> withWeights(int status, Map<String, String> headers) {
-      if (offer.model().weights().isEmpty() || !Continuation.isStream(status, headers)) {
+    /** Names the weights of an answer. Only an engine with the same ones continues a stream. */
+    private Map<String, String> withWeights(Map<String, String> headers) {
+      if (offer.model().weights().isEmpty()) {
         return headers;
       }
       Map<String, String> all = new HashMap<>(headers);
@@ -167,16 +194,20 @@ final class EngineAttempts implements StreamHandle {
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(EngineFailure given) {
       context.execute(
           () -> {
+            EngineFailure failure = ContextErrors.withCode(request, given);
+            if (failure.reasons().contains(Reason.ENGINE_DECLINED)) {
+              declining.add(offer);
+            }
             failed = failed == null ? failure : failed.or(failure);
             if (answering || cancelled) {
               reply.onFailed(failure);
             } else if (offers.hasNext()) {
               next();
             } else {
-              reply.onFailed(failed);
+              endRound(failed);
             }
           });
     }

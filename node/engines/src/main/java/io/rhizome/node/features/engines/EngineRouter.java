@@ -161,12 +161,13 @@ final class EngineRouter {
     }
     EngineChoice choice = new EngineChoice(open, requester.prompt());
     // The needs choose among engines, so the body is not read for the only one.
-    boolean mayDecline = !request.insists() && offers.isServedByPeer(model);
+    boolean alone = !offers.isServedByPeer(model);
+    boolean mayDecline = !request.insists() && !alone;
     RequestNeeds needs =
         EnginePaths.runsModel(request) && (mayDecline || open.size() > 1)
             ? RequestNeeds.of(request.body())
             : RequestNeeds.NONE;
-    // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
+    // The needs are an estimate, so they only set the order. The engine itself says what fits.
     List<Offer> ordered = new ArrayList<>(choice.ordered());
     ordered.sort(Comparator.comparing(offer -> offers.yields(offer.engine())));
     ordered.sort(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()));
@@ -179,6 +180,7 @@ final class EngineRouter {
     EngineAttempts attempts =
         new EngineAttempts(
             ordered,
+            alone,
             choice::onAnswered,
             request,
             requester,

@@ -22,16 +22,16 @@ final class EngineRefusals {
 
   void add(ServingError error) {
     ErrorResponse next = error.response();
+    declined |= error.has(Reason.ENGINE_DECLINED);
     if (next != null) {
       response = response == null ? next : response.or(next);
       count++;
     } else if (error.code() == ErrorCode.UNSUITABLE) {
-      declined |= error.has(Reason.ENGINE_DECLINED);
       count++;
     }
   }
 
-  /** Returns whether a node declined the request by its estimate, and no other could take it. */
+  /** Returns whether a node declined the request, and no other could take it. */
   boolean callsForInsisting(DispatchError error) {
     return declined && (error.kind() == Kind.UNAVAILABLE || error.kind() == Kind.FORBIDDEN);
   }

@@ -203,7 +203,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
       boolean lost = error.kind() == DispatchError.Kind.MAY_HAVE_RUN;
       follow(lost ? recovery.onBreak(broken) : new StreamRecovery.Fail(broken));
     } else if (request().isEntering()
-        && !inbound.message().insists()
+        && !inbound.message().insistsFully()
         && refusals.callsForInsisting(error)) {
       restart(inbound.message().insisting(), request());
     } else if (recovery != null && recovery.isMoving()) {

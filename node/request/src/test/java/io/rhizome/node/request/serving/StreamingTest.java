@@ -215,6 +215,23 @@ class StreamingTest {
   }
 
   @Test
+  void insistsTwiceAtMostOnAnEngineThatDeclinesWithAResponse() {
+    ErrorResponse tooLong = new ErrorResponse(400, Map.of(), text("too long"));
+    StreamClient client = streamWithUnansweredProbes(mesh);
+    for (int round = 0; round < 3; round++) {
+      assertThat(mesh.engines.calls.get(round).request.insists()).isEqualTo(round > 0);
+      assertThat(mesh.engines.calls.get(round).request.insistsFully()).isEqualTo(round > 1);
+      mesh.engines
+          .calls
+          .get(round)
+          .reply
+          .onFailed(EngineFailure.declined("e", "m", "").with(tooLong));
+    }
+
+    assertThat(client.error().response()).isSameAs(tooLong);
+  }
+
+  @Test
   void insistsIfAllNodesDeclineAndThenPassesOnTheEnginesError() {
     mesh.holds(A, Status.ALIVE, 1);
     EngineFailure declined = EngineFailure.declined("e", "m", "too long");

@@ -11,7 +11,6 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.engines.TokenizerCall;
-import io.rhizome.node.core.engines.WholeAnswer;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.continuation.AnswerProgress.Prefix;
 import java.io.IOException;
@@ -114,7 +113,11 @@ public final class ContinuedCall implements StreamHandle {
                     String why = "the engine's chat template does not continue a turn";
                     fail(unsuitable(withSpace ? why + " after white space" : why));
                   } else {
-                    sendIfItFits(given.text(), tokens.join());
+                    long old = tokens.join();
+                    send(
+                        given.text(),
+                        old,
+                        old >= prefill.maxTokens() ? new Seam.Ending(null) : null);
                   }
                 },
                 context);
@@ -132,33 +135,6 @@ public final class ContinuedCall implements StreamHandle {
             count -> engine.port().send(large, () -> prefill.tokenize(text), requester, count));
     cancelPreparation = call::cancel;
     return call.count().thenApply(count -> Math.max(events, count));
-  }
-
-  private void sendIfItFits(String given, long oldTokens) {
-    if (oldTokens >= prefill.maxTokens()) {
-      send(given, oldTokens, new Seam.Ending(null));
-    } else if (!engine.isOllama() || prefill.sent.isOllama() || given.isEmpty()) {
-      send(given, oldTokens, null);
-    } else if (!ended) {
-      WholeAnswer check =
-          new WholeAnswer(
-              answer ->
-                  engine.port().send(large, () -> prefill.contextCheck(given), requester, answer));
-      cancelPreparation = check::cancel;
-      var unused =
-          check.body.whenCompleteAsync(
-              (body, failure) -> {
-                if (body != null && body.length > 0) {
-                  send(given, oldTokens, null);
-                } else {
-                  String why = failure == null ? "" : ": " + failure.getMessage();
-                  fail(
-                      unsuitable(
-                          "the engine did not confirm that the text fits into its context" + why));
-                }
-              },
-              context);
-    }
   }
 
   private void send(String given, long oldTokens, Seam.@Nullable Ending ending) {

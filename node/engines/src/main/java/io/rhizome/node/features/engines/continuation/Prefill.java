@@ -192,13 +192,6 @@ final class Prefill {
     return sent + TEMPLATE_FIELDS.stream().map(body::path).toList().toString();
   }
 
-  /** Returns the {@link ContextCheck} for the chat whose answer begins with a text. */
-  EngineRequest contextCheck(String given) {
-    ObjectNode chat = body.deepCopy();
-    addAnswer(chat, given);
-    return post(TextApi.OLLAMA_CHAT.path(), ContextCheck.of(chat));
-  }
-
   /** Returns the request that counts the tokens of a text. */
   EngineRequest tokenize(String text) {
     return TokenizerCall.request(body.path("model").asText(), text, false);

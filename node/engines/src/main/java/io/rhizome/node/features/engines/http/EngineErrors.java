@@ -23,12 +23,19 @@ public final class EngineErrors {
   private static final int MAX_EXCERPT = 300;
   private static final Pattern SECONDS = Pattern.compile("\\d{1,4}");
 
+  /** Parts of the errors for an input that is too long. */
+  private static final Pattern TOO_LONG =
+      anyOf(
+          "context[ _](size|length|window)|maximum model length|longer than the model's context",
+          "tokens to keep|too large to process|maximum allowed length");
+
+  /** Parts of Ollama's errors for a model that does not fit into memory with its context. */
+  private static final Pattern NO_MEMORY = anyOf("memory|alloc|runner process has terminated");
+
   /** Parts of the errors for a request that another engine may take. */
   private static final Pattern BEYOND_THIS_ENGINE =
       anyOf(
-          // The prompt is too long.
-          "context[ _](size|length|window)|maximum model length|longer than the model's context",
-          "tokens to keep|too large to process|maximum allowed length",
+          TOO_LONG.pattern(),
           // It has tools, images or sound, or is of another task than the model.
           "does not support|not supported|not_supported_error|not a multimodal model",
           "tool choice requires|--tool-call-parser|requires --jinja",
@@ -74,11 +81,27 @@ public final class EngineErrors {
     }
     // Some servers quote the key that they refuse.
     text = refusesKey(status) ? "it refuses the node's key" : text;
+    boolean tooLong = kind == Kind.UNSUITABLE && TOO_LONG.matcher(text).find();
     String excerpt = text.length() > MAX_EXCERPT ? text.substring(0, MAX_EXCERPT) + "..." : text;
     String why = "the engine answered %s: %s".formatted(HttpStatus.valueOf(status), excerpt);
     // The client would take a refusal of the node's key for one of its own.
     ErrorResponse response = refusesKey(status) ? null : forClient(kind, error);
-    return Optional.of(new EngineFailure(kind, why, retryNanos(error), response, reasons(status)));
+    EngineFailure failure =
+        new EngineFailure(kind, why, retryNanos(error), response, reasons(status));
+    return Optional.of(tooLong ? failure.because(Reason.CONTEXT_EXCEEDED) : failure);
+  }
+
+  /** Returns whether an engine answered that it lacks the memory to load a model. */
+  public static boolean lacksMemory(EngineFailure failure) {
+    ErrorResponse error = failure.response();
+    return error != null
+        && NO_MEMORY.matcher(new String(error.body(), StandardCharsets.UTF_8)).find();
+  }
+
+  /** Returns whether an engine answered that it lacks the path or the model. */
+  public static boolean isNotFound(EngineFailure failure) {
+    ErrorResponse error = failure.response();
+    return error != null && (error.status() == 404 || error.status() == 405);
   }
 
   private static Set<Reason> reasons(int status) {

@@ -69,6 +69,21 @@ public final class EngineInspector {
         .thenCompose(report -> thorough ? checkComputing(report) : done(report));
   }
 
+  /** Returns what an Ollama has said of a model. */
+  public ShownModel shown(String ownName) {
+    return ollama.shown(ownName);
+  }
+
+  /**
+   * Asks an Ollama for the context of a loaded model; 0 if it names none. The future never fails.
+   */
+  public CompletableFuture<Integer> askContextTokens(String ownName) {
+    return pages
+        .get("/api/ps")
+        .thenApply(page -> ListedModels.byName(page.json().path("models"), "model").get(ownName))
+        .thenApply(running -> running == null ? 0 : running.path("context_length").asInt());
+  }
+
   private CompletableFuture<EngineReport> inspect(EnginePage list) {
     if (list.state() != EngineState.READY) {
       ollama.forget();

@@ -6,13 +6,12 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineModel;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
-import java.util.stream.StreamSupport;
 
 /**
  * Asks an Ollama for the details of its models. Asks again only for what has changed by the dates
@@ -22,9 +21,6 @@ final class OllamaInspector {
   /** The most models whose capabilities one probe queries. */
   private static final int MAX_ASKED = 8;
 
-  private static final int MAX_CAPABILITIES = 16;
-  private static final Pattern WORD = Pattern.compile("[\\w.+-]{1,32}");
-
   /** Only the tags say whether a model runs in a cloud, so none is offered without them. */
   private static final EngineReport WITHOUT_TAGS =
       EngineReport.notReady(EngineState.SILENT, "it does not answer GET /api/tags");
@@ -32,7 +28,10 @@ final class OllamaInspector {
   private final EngineInspector.Pages pages;
 
   /** By a model's entry in {@code /v1/models}, whose date changes when it is created again. */
-  private final Map<JsonNode, List<String>> capabilities = new ConcurrentHashMap<>();
+  private final Map<JsonNode, ShownModel> capabilities = new ConcurrentHashMap<>();
+
+  /** The same by the models' names, as of the last report. */
+  private volatile Map<String, ShownModel> shown = Map.of();
 
   private volatile Tags tags = Tags.NONE;
 
@@ -90,17 +89,14 @@ final class OllamaInspector {
         .thenAccept(
             page -> {
               if (page.state() == EngineState.READY) {
-                capabilities.put(entry, words(page.json().path("capabilities")));
+                capabilities.put(entry, ShownModel.of(page.json()));
               }
             });
   }
 
-  private static List<String> words(JsonNode array) {
-    return StreamSupport.stream(array.spliterator(), false)
-        .map(JsonNode::asText)
-        .filter(WORD.asMatchPredicate())
-        .limit(MAX_CAPABILITIES)
-        .toList();
+  /** Returns what Ollama has said of a model. */
+  ShownModel shown(String name) {
+    return shown.getOrDefault(name, ShownModel.UNKNOWN);
   }
 
   private CompletableFuture<Void> askTags(List<JsonNode> list) {
@@ -118,20 +114,23 @@ final class OllamaInspector {
                     new Tags(
                         list,
                         ListedModels.byName(listed.json().path("models"), "model"),
-                        WORD.matcher(version).matches() ? version : "");
+                        ShownModel.WORD.matcher(version).matches() ? version : "");
               }
             });
   }
 
   private EngineReport report(List<JsonNode> list, Map<String, JsonNode> running) {
     ListedModels models = new ListedModels();
+    Map<String, ShownModel> byName = new HashMap<>();
     for (JsonNode entry : list) {
       String name = entry.path("id").asText();
       if (ArrivingCopies.isArriving(name)) {
         continue;
       }
       JsonNode run = running.get(name);
-      List<String> able = capabilities.getOrDefault(entry, List.of());
+      ShownModel details = capabilities.getOrDefault(entry, ShownModel.UNKNOWN);
+      byName.put(name, details);
+      List<String> able = details.capabilities();
       models.add(
           new EngineModel(
                   name,
@@ -150,6 +149,7 @@ final class OllamaInspector {
               .setRunning(ListedModels.text(run))
               .setOllamaVersion(tags.version()));
     }
+    shown = byName;
     return models.report(EngineKind.OLLAMA);
   }
 }

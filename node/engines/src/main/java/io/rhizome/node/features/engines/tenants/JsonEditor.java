@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Walks once through a JSON object, and replaces values or removes members on the way. All other
  * bytes stay as they are. It builds no tree, and does not decode the strings that it passes.
  */
-final class JsonEditor implements AutoCloseable {
+public final class JsonEditor implements AutoCloseable {
   /** Limits only the strings that are read or removed, such as ids. */
   private static final int MAX_STRING_LENGTH = 64 << 10;
 
@@ -44,7 +44,7 @@ final class JsonEditor implements AutoCloseable {
   private int copied;
 
   /** Receives a member while the editor stands at its value. */
-  interface MemberVisitor {
+  public interface MemberVisitor {
     /** The name is in lower case, because some engines ignore the case of names. */
     void visit(String name) throws IOException, MalformedException;
   }
@@ -55,7 +55,7 @@ final class JsonEditor implements AutoCloseable {
   }
 
   /** Starts at the object in the first {@code length} bytes. Binary data may follow them. */
-  JsonEditor(byte[] bytes, int length) throws IOException, MalformedException {
+  public JsonEditor(byte[] bytes, int length) throws IOException, MalformedException {
     this.bytes = bytes;
     this.parser = JSON.createParser(bytes, 0, length);
     if (parser.nextToken() != JsonToken.START_OBJECT || start() < 0) {
@@ -75,11 +75,15 @@ final class JsonEditor implements AutoCloseable {
 
   /** Visits the members of the current value, if it is an object. */
   void forEachMember(MemberVisitor visitor) throws IOException, MalformedException {
-    forEachMember(name -> false, visitor);
+    forEachMember(name -> false, visitor, "");
   }
 
-  /** Removes some members of the current value and visits the others, if it is an object. */
-  void forEachMember(Predicate<String> removed, MemberVisitor visitor)
+  /**
+   * Removes some members of the current value and visits the others, if it is an object.
+   *
+   * @param added the JSON text of members to add at the end; may be empty
+   */
+  public void forEachMember(Predicate<String> removed, MemberVisitor visitor, String added)
       throws IOException, MalformedException {
     if (token() != JsonToken.START_OBJECT) {
       return;
@@ -102,6 +106,9 @@ final class JsonEditor implements AutoCloseable {
       visitor.visit(name);
       parser.skipChildren();
     }
+    if (!added.isEmpty()) {
+      splice(start(), start(), anyKept ? "," + added : added);
+    }
   }
 
   /** Visits the elements of the current value if it is an array, and else the value itself. */
@@ -123,7 +130,7 @@ final class JsonEditor implements AutoCloseable {
   }
 
   /** Returns the bytes after the walk; the original array if nothing changed. */
-  byte[] result() {
+  public byte[] result() {
     if (edited == null) {
       return bytes;
     }

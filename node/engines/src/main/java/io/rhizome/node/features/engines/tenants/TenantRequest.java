@@ -105,7 +105,7 @@ final class TenantRequest {
       if (tensors) {
         json.forEachMember(name -> editTensorField(json, name));
       } else {
-        json.forEachMember(this::isRemoved, name -> editField(json, name));
+        json.forEachMember(this::isRemoved, name -> editField(json, name), "");
       }
       edited = json.result();
     } catch (JsonProcessingException e) {
@@ -195,7 +195,7 @@ final class TenantRequest {
       }
       case "options" ->
           json.forEachMember(
-              option -> !controlsLoading && LOAD_OPTIONS.contains(option), kept -> {});
+              option -> !controlsLoading && LOAD_OPTIONS.contains(option), kept -> {}, "");
       case "lora",
           "lora_path",
           "lora_name",

@@ -7,6 +7,7 @@ public enum Dialect {
   LM_STUDIO,
   VLLM,
   SGLANG,
+  OLLAMA,
   /** Any other server. */
   OPENAI;
 

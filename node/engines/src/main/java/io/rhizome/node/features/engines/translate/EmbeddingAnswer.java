@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.translate;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -9,6 +10,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
@@ -16,13 +19,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the answer of {@code /v1/embeddings}. Shortens the vectors itself, because llama.cpp
- * ignores {@code dimensions}.
+ * Converts the answer of {@code /v1/embeddings}, or of Ollama's {@code /api/embed}. Shortens the
+ * vectors itself, because llama.cpp ignores {@code dimensions}.
  *
  * @param model the model's name as the client gave it
  * @param dimensions the most numbers of a vector
  */
 record EmbeddingAnswer(Shape shape, String model, int dimensions) implements AnswerFormat {
+  /** The value of {@link #dimensions} for vectors that the engine has shortened and scaled. */
+  static final int UNCHANGED = 0;
+
   private static final ObjectReader READER =
       Fields.JSON
           .readerFor(Answer.class)
@@ -38,14 +44,30 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
     OPENAI_BASE64
   }
 
-  record Answer(@Nullable List<Item> data, @Nullable JsonNode usage) {}
+  record Answer(
+      @Nullable List<Item> data,
+      @Nullable JsonNode usage,
+      @Nullable List<float[]> embeddings,
+      @JsonProperty("prompt_eval_count") long tokens) {
+    /** Returns Ollama's answer in OpenAI's form, and any other as it is. */
+    Answer inOpenAiForm() {
+      if (embeddings == null || data != null) {
+        return this;
+      }
+      List<Item> items = new ArrayList<>();
+      embeddings.forEach(vector -> items.add(new Item(items.size(), vector)));
+      JsonNode used = Fields.object().put("prompt_tokens", tokens).put("total_tokens", tokens);
+      return new Answer(items, used, null, tokens);
+    }
+  }
 
   @SuppressWarnings("ArrayRecordComponent") // Never compared or hashed.
   record Item(int index, float @Nullable [] embedding) {}
 
   @Override
   public byte[] convert(byte[] body) throws IOException {
-    Answer answer = READER.readValue(body);
+    Answer given = READER.readValue(body);
+    Answer answer = given == null ? null : given.inOpenAiForm();
     List<Item> items = answer == null ? null : answer.data();
     if (answer == null || items == null || items.isEmpty() || items.contains(null)) {
       throw new IOException("it has no embeddings");
@@ -80,7 +102,7 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
       vectors.addPOJO(shape == Shape.OLLAMA ? shorten(vector) : vector);
       return;
     }
-    float[] shortened = shorten(vector);
+    float[] shortened = dimensions == UNCHANGED ? vector : shorten(vector);
     int index = vectors.size();
     vectors
         .addObject()
@@ -116,6 +138,10 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
 
   @Override
   public byte[] convertError(byte[] body) {
-    return isOpenAi() ? body : OllamaErrors.convert(body);
+    if (!isOpenAi()) {
+      return OllamaErrors.convert(body);
+    }
+    JsonNode error = Fields.parse(new String(body, StandardCharsets.UTF_8)).path("error");
+    return error.isTextual() ? Fields.bytes(OllamaErrors.inOpenAiForm(400, error.asText())) : body;
   }
 }

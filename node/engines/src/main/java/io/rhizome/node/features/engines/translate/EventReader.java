@@ -7,13 +7,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Extracts the data of server-sent events from a stream that may be split at any byte. */
+/**
+ * Extracts the data of server-sent events, or JSON lines, from a stream that may be split at any
+ * byte.
+ */
 final class EventReader {
   private static final int MAX_EVENT_BYTES = 4 << 20;
   private static final String DATA = "data:";
 
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
   private final StringBuilder data = new StringBuilder();
+
+  private final boolean lines;
+
+  /** Reads one JSON value a line if {@code lines} is true. */
+  EventReader(boolean lines) {
+    this.lines = lines;
+  }
 
   /** Takes the next bytes, and returns the data of the events that they complete. */
   List<String> read(byte[] bytes) throws IOException {
@@ -41,7 +51,9 @@ final class EventReader {
   private void endLine(List<String> events) {
     String text = line.toString(StandardCharsets.UTF_8).strip();
     line.reset();
-    if (text.startsWith(DATA)) {
+    if (lines && !text.isEmpty()) {
+      events.add(text);
+    } else if (text.startsWith(DATA)) {
       data.append(text, DATA.length(), text.length());
     } else if (text.isEmpty() && !data.isEmpty()) {
       events.add(data.toString().strip());

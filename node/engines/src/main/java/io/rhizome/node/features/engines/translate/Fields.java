@@ -10,15 +10,26 @@ import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.core.engines.JsonRequestBody;
+import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.protocol.MalformedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the fields of JSON objects with their types checked. A null counts as absent. */
-final class Fields {
+public final class Fields {
   static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
+
+  /** Bounds the tree of a body. A long session of an agent has some ten thousand. */
+  private static final int MAX_TOKENS = 500_000;
+
+  /** The memory of a tree and of its translation: for each token, and for each byte of text. */
+  private static final int BYTES_PER_TOKEN = 128;
+
+  private static final int BYTES_PER_BYTE = 4;
 
   private Fields() {}
 
@@ -26,11 +37,14 @@ final class Fields {
    * What a pass over a body finds, before a tree is built of it.
    *
    * @param tokens the number of names, values and brackets
+   * @param truncate the body's field of that name; null unless it is true or false
    */
-  record Survey(long tokens, boolean hasDimensions) {
-    static Survey of(byte[] body) throws IOException {
+  public record Survey(long tokens, boolean hasDimensions, @Nullable Boolean truncate) {
+    /** Reads a body up to its first error, which the engine or a later reader reports. */
+    public static Survey of(byte[] body) {
       long tokens = 0;
       boolean dimensions = false;
+      Boolean truncate = null;
       try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
         for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
           tokens++;
@@ -38,9 +52,38 @@ final class Fields {
               token.isScalarValue()
                   && token != JsonToken.VALUE_NULL
                   && "dimensions".equals(parser.currentName());
+          if (token.isBoolean() && "truncate".equalsIgnoreCase(parser.currentName())) {
+            truncate = token == JsonToken.VALUE_TRUE;
+          }
         }
+      } catch (IOException e) {
+        // What was read so far counts.
       }
-      return new Survey(tokens, dimensions);
+      return new Survey(tokens, dimensions, truncate);
+    }
+  }
+
+  /** Returns the tree of a request's body, or nothing if the node has no memory for it now. */
+  public static Optional<JsonNode> readTree(byte[] body, Requester requester)
+      throws IOException, MalformedException {
+    long tokens = Survey.of(body).tokens();
+    if (tokens > MAX_TOKENS) {
+      throw new MalformedException(
+          "the body has %d JSON tokens, and at most %d are translated; send less at once"
+              .formatted(tokens, MAX_TOKENS));
+    }
+    long bytes = tokens * BYTES_PER_TOKEN + (long) body.length * BYTES_PER_BYTE;
+    return bytes <= Integer.MAX_VALUE && requester.reserve((int) bytes)
+        ? Optional.of(JSON.readTree(body))
+        : Optional.empty();
+  }
+
+  /** Returns the tree of a text, or the missing node if it is no JSON. */
+  public static JsonNode parse(String text) {
+    try {
+      return JSON.readTree(text);
+    } catch (JsonProcessingException e) {
+      return MissingNode.getInstance();
     }
   }
 
@@ -83,11 +126,11 @@ final class Fields {
     }
   }
 
-  static ObjectNode object() {
+  public static ObjectNode object() {
     return JSON.createObjectNode();
   }
 
-  static byte[] bytes(JsonNode value) {
+  public static byte[] bytes(JsonNode value) {
     try {
       return JSON.writeValueAsBytes(value);
     } catch (JsonProcessingException e) {

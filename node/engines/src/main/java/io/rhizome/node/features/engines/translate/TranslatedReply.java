@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The state changes in the {@link SerialContext} only.
  */
-final class TranslatedReply implements EngineListener, StreamHandle {
+public final class TranslatedReply implements EngineListener, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(TranslatedReply.class);
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int FIRST_ERROR_STATUS = 400;
@@ -45,7 +45,7 @@ final class TranslatedReply implements EngineListener, StreamHandle {
   private final EngineListener reply;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final DeferredCall engine = new DeferredCall();
-  private final EventReader events = new EventReader();
+  private EventReader events = new EventReader(false);
   private final Queue<byte[]> chunks = new ArrayDeque<>();
   private ByteArrayOutputStream collected = new ByteArrayOutputStream(0);
   private final Map<String, String> headers = new HashMap<>();
@@ -68,6 +68,22 @@ final class TranslatedReply implements EngineListener, StreamHandle {
     this.requester = requester;
     this.threads = threads;
     this.reply = reply;
+  }
+
+  /** Answers with a JSON document that the node has made. */
+  public static StreamHandle of(
+      Map<String, String> headers,
+      byte[] body,
+      Requester requester,
+      ParserThreads threads,
+      EngineListener reply) {
+    return new TranslatedReply(nothing -> body, requester, threads, reply)
+        .start(
+            empty -> {
+              empty.onHead(200, headers);
+              empty.onCompleted();
+              return StreamHandle.NONE;
+            });
   }
 
   /** Sends the request. */
@@ -102,9 +118,11 @@ final class TranslatedReply implements EngineListener, StreamHandle {
           headers.put(
               "content-type",
               status < FIRST_ERROR_STATUS ? format.mediaType() : "application/json");
+          boolean lines = type.startsWith("application/x-ndjson");
           if (state == State.COLLECTING
               && status < FIRST_ERROR_STATUS
-              && type.startsWith("text/event-stream")) {
+              && (lines || type.startsWith("text/event-stream"))) {
+            events = new EventReader(lines);
             state = State.STREAMING;
             reply.onHead(status, headers);
           }

@@ -23,6 +23,7 @@ import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -49,26 +50,14 @@ public record Translator(
   private static final String EMBEDDINGS = "/v1/embeddings";
   private static final Map<String, String> JSON_TYPE = Map.of("content-type", "application/json");
 
-  /** Bounds the tree of a body. A long session of an agent has some ten thousand. */
-  private static final int MAX_TOKENS = 500_000;
-
-  /** The memory of a tree and of its translation: for each token, and for each byte of text. */
-  private static final int BYTES_PER_TOKEN = 128;
-
-  private static final int BYTES_PER_BYTE = 4;
-
   /** Returns whether a request is one of Ollama's API. */
   public static boolean isOllama(EngineRequest request) {
-    return EnginePaths.OLLAMA.contains(path(request));
+    return EnginePaths.OLLAMA.contains(request.route());
   }
 
   /** Returns whether a request of OpenAI's API asks for shortened embeddings. */
   public static boolean asksForDimensions(EngineRequest request) {
-    try {
-      return path(request).equals(EMBEDDINGS) && Fields.Survey.of(request.body()).hasDimensions();
-    } catch (IOException e) {
-      return false; // The engine says what it expects.
-    }
+    return request.route().equals(EMBEDDINGS) && Fields.Survey.of(request.body()).hasDimensions();
   }
 
   /** Adds the fields with which vLLM, SGLang and a translator leave a chat's last message open. */
@@ -76,24 +65,16 @@ public record Translator(
     chat.put(CONTINUE, true).put("add_generation_prompt", false);
   }
 
-  private static String path(EngineRequest request) {
-    return request.path().split("\\?", 2)[0];
-  }
-
-  /** Translates a request that {@link #isOllama} or {@link #asksForDimensions} accepts. */
+  /**
+   * Translates a request that {@link #isOllama} or {@link #asksForDimensions} accepts. For an
+   * Ollama, translates one for {@code /v1/embeddings}, at which Ollama cannot be kept from cutting.
+   */
   public AdaptedRequest translate() {
     try {
-      long tokens = Fields.Survey.of(request.body()).tokens();
-      if (tokens > MAX_TOKENS) {
-        throw new MalformedException(
-            "the body has %d JSON tokens, and at most %d are translated; send less at once"
-                .formatted(tokens, MAX_TOKENS));
-      }
-      long bytes = tokens * BYTES_PER_TOKEN + (long) request.body().length * BYTES_PER_BYTE;
-      if (bytes > Integer.MAX_VALUE || !requester.reserve((int) bytes)) {
-        return AdaptedRequest.failing(request, EngineFailure.noMemory());
-      }
-      return translate(Fields.JSON.readTree(request.body()));
+      JsonNode asked = Fields.readTree(request.body(), requester).orElse(null);
+      return asked == null
+          ? AdaptedRequest.failing(request, EngineFailure.noMemory())
+          : translate(asked);
     } catch (MalformedException | IOException e) {
       // An Ollama with the same model may take the request.
       String why = String.valueOf(e.getMessage());
@@ -110,13 +91,13 @@ public record Translator(
           "field 'keep_alive' is 0, which unloads only Ollama's models; unload this one in its engine");
     }
     Fields.foldNames(asked);
-    return switch (path(request)) {
+    return switch (request.route()) {
       case "/api/chat" -> text(asked, true);
       case "/api/generate" -> text(asked, false);
       case "/api/embed" -> embed(asked);
       case "/api/embeddings" -> embedOne(asked);
       case "/api/show" -> answer(Fields.bytes(describe()));
-      default -> shorten(asked);
+      default -> dialect == Dialect.OLLAMA ? embedInOllama(asked) : shorten(asked);
     };
   }
 
@@ -157,6 +138,7 @@ public record Translator(
     if (!texts) {
       throw new MalformedException("field 'input' must be a string or an array of strings");
     }
+    var unused = Fields.flag(asked, "truncate", true);
     String name = Fields.text(asked, "model");
     if (input.isEmpty() && input.asText("").isEmpty()) {
       return answer(
@@ -166,7 +148,7 @@ public record Translator(
     int dimensions = Fields.get(asked, "dimensions", JsonNodeType.NUMBER).asInt();
     return send(
         EMBEDDINGS,
-        embeddingBody(input, Fields.flag(asked, "truncate", true)),
+        embeddingBody(input),
         new EmbeddingAnswer(Shape.OLLAMA, name, dimensions > 0 ? dimensions : Integer.MAX_VALUE));
   }
 
@@ -176,13 +158,32 @@ public record Translator(
     }
     return send(
         EMBEDDINGS,
-        embeddingBody(asked.path("prompt"), true),
+        embeddingBody(asked.path("prompt")),
         new EmbeddingAnswer(Shape.OLLAMA_SINGLE, "", Integer.MAX_VALUE));
   }
 
-  private ObjectNode embeddingBody(JsonNode input, boolean truncate) {
-    ObjectNode body = Fields.object().set("input", input);
-    return truncate && dialect == Dialect.VLLM ? body.put("truncate_prompt_tokens", -1) : body;
+  private static ObjectNode embeddingBody(JsonNode input) {
+    return Fields.object().set("input", input);
+  }
+
+  private AdaptedRequest embedInOllama(JsonNode asked) throws MalformedException {
+    String encoding = Fields.text(asked, "encoding_format").toLowerCase(Locale.ROOT);
+    JsonNode input = asked.path("input");
+    if (!encoding.matches("|float|base64") || !(input.isTextual() || !input.isEmpty())) {
+      // Ollama refuses it, in its own words.
+      return AdaptedRequest.plain(request.withModel(model.requestName()));
+    }
+    // At its own route, Ollama takes an empty text for no text.
+    ObjectNode body =
+        embeddingBody(input.isTextual() ? Fields.JSON.createArrayNode().add(input) : input);
+    if (asked.hasNonNull("dimensions")) {
+      body.set("dimensions", asked.path("dimensions"));
+    }
+    Shape shape = encoding.equals("base64") ? Shape.OPENAI_BASE64 : Shape.OPENAI;
+    return send(
+        "/api/embed",
+        body,
+        new EmbeddingAnswer(shape, model.requestName(), EmbeddingAnswer.UNCHANGED));
   }
 
   private AdaptedRequest shorten(JsonNode asked) throws MalformedException {
@@ -195,7 +196,7 @@ public record Translator(
     boolean base64 = Fields.text(asked, "encoding_format").equals("base64");
     return send(
         EMBEDDINGS,
-        embeddingBody(asked.path("input"), false),
+        embeddingBody(asked.path("input")),
         new EmbeddingAnswer(
             base64 ? Shape.OPENAI_BASE64 : Shape.OPENAI, model.requestName(), dimensions.asInt()));
   }
@@ -244,13 +245,7 @@ public record Translator(
 
   /** Answers without the engine. */
   private AdaptedRequest answer(byte[] body) {
-    return converting(
-        request,
-        nothing -> body,
-        empty -> {
-          empty.onHead(200, JSON_TYPE);
-          empty.onCompleted();
-          return StreamHandle.NONE;
-        });
+    return new AdaptedRequest(
+        request, (unused, reply) -> TranslatedReply.of(Map.of(), body, requester, threads, reply));
   }
 }

@@ -293,14 +293,11 @@ data: {'type':'message_stop'}
   void forbidsOllamaToCutThePromptForTheBegunAnswer() {
     ollama = true;
     contextFull = true;
-    for (String path : List.of("/api/chat", CHAT, "/v1/messages")) {
-      failure = "";
-      breakAfter(path, HI, "one");
+    breakAfter("/api/chat", HI, "one");
 
-      assertThat(failure).as(path).isNotEmpty();
-      assertThat(stream).doesNotContain("three");
-      assertThat(asked.remove(0).findValuesAsText("content")).containsExactly("Hi", "one");
-    }
+    assertThat(failure).isNotEmpty();
+    assertThat(stream).doesNotContain("three");
+    assertThat(asked.remove(0).findValuesAsText("content")).containsExactly("Hi", "one");
   }
 
   @Test

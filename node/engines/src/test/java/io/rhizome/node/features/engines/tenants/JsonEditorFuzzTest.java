@@ -74,6 +74,7 @@ class JsonEditorFuzzTest {
           } else if (name.equals("output") || name.equals("response")) {
             json.forEachElement(() -> editMembers(json));
           }
-        });
+        },
+        "");
   }
 }
