@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import javax.cache.configuration.Factory;
 import javax.net.ssl.SSLContext;
@@ -24,6 +25,8 @@ import org.apache.ignite.configuration.WALMode;
 import org.apache.ignite.events.EventType;
 import org.apache.ignite.failure.AbstractFailureHandler;
 import org.apache.ignite.failure.FailureContext;
+import org.apache.ignite.internal.IgniteNodeAttributes;
+import org.apache.ignite.lang.IgniteProductVersion;
 import org.apache.ignite.logger.slf4j.Slf4jLogger;
 import org.apache.ignite.plugin.segmentation.SegmentationPolicy;
 import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
@@ -110,7 +113,7 @@ final class SiteSettings {
   }
 
   private static TcpDiscoverySpi discovery(SiteNode node, boolean alone) {
-    TcpDiscoverySpi discovery = new TcpDiscoverySpi();
+    TcpDiscoverySpi discovery = new DiscoveryWithoutOptions();
     discovery.setLocalAddress(node.host().get());
     // Peers that start meanwhile would join a member at the usual port.
     int port = alone ? freePort(node.host().get()) : node.discoveryPort();
@@ -158,6 +161,15 @@ final class SiteSettings {
         .setStoragePath("db")
         .setWalPath("wal")
         .setWalArchivePath("wal/archive");
+  }
+
+  /** Keeps the JVM's options, which may hold passwords, from the peers and their stores. */
+  private static final class DiscoveryWithoutOptions extends TcpDiscoverySpi {
+    @Override
+    public void setNodeAttributes(Map<String, Object> attributes, IgniteProductVersion version) {
+      attributes.put(IgniteNodeAttributes.ATTR_JVM_ARGS, "");
+      super.setNodeAttributes(attributes, version);
+    }
   }
 
   /** Supplies the peers' addresses from the mesh. */

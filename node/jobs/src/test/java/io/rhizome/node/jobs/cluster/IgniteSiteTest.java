@@ -81,6 +81,8 @@ final class IgniteSiteTest extends IgniteSiteFixture {
                 assertThat(node.attributes().keySet())
                     .doesNotContain("java.home")
                     .doesNotContainAnyElementsOf(System.getenv().keySet()));
+    assertThat(Ignition.ignite("a").cluster().localNode().attributes())
+        .containsEntry("org.apache.ignite.jvm.args", "");
     site.stop("a");
     assertThat(new StoreFiles(directory.resolve("a")).needsRebuild()).isFalse();
   }
