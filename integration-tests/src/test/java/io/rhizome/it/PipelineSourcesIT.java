@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -94,7 +95,7 @@ final class PipelineSourcesIT {
     }
     mesh.startAll();
     hook = keep(new WebhookReceiver());
-    doorBroker = keep(new Mosquitto(host("door")));
+    doorBroker = keep(Mosquitto.withDefaultQueue(host("door")));
     doorLink = keep(new BrokerLink(doorBroker.url(), FAST_BYTES_PER_SECOND));
     Mosquitto photos = keep(new Mosquitto(host));
     BrokerLink slow = keep(new BrokerLink(photos.url(), SLOW_BYTES_PER_SECOND));
@@ -187,6 +188,43 @@ final class PipelineSourcesIT {
 
   @Test
   @Order(4)
+  void aBacklogBeyondTheBrokersQueueFollowsItsPipelineInOrder() throws Exception {
+    List<String> readings = IntStream.range(0, 1_500).mapToObj("[%d]"::formatted).toList();
+    apply(meters("node-1", "absent"));
+    doorBroker.awaitSubscriber("meters");
+    doorBroker.publish("meters", readings.subList(0, 1_400));
+    await()
+        .until(
+            () -> mesh.operate(1, "pipeline", "status", "meters").out().contains("queued: 1400 "));
+
+    apply(meters("node-2", "echo"));
+    doorBroker.publish("meters", readings.subList(1_400, 1_500));
+
+    await().until(() -> ids(results("meters")).size() >= readings.size());
+    assertThat(
+            results("meters").stream()
+                .map(one -> "[" + one.at("/outputs/y/0").asInt() + "]")
+                .distinct())
+        .containsExactlyElementsOf(readings);
+  }
+
+  /** MQTT 3.1.1 leaves Mosquitto its window of 20 messages. */
+  private String meters(String node, String model) {
+    return """
+        kind: Pipeline
+        name: meters
+        spec:
+          site: plant
+          nodes: name = "%s"
+          source: {mqtt: "%s", topic: meters, protocol: 3.1.1}
+          steps: [{model: %s}]
+          sinks: [{webhook: "%s", tokenSecret: hook}]
+        """
+        .formatted(node, doorBroker.url(), model, hook.url());
+  }
+
+  @Test
+  @Order(5)
   void theNextOwnerRepeatsTheIdsOfMessagesWhoseAcknowledgementsWereLost() throws Exception {
     doorLink.setDeaf(true);
     doorBroker.publish("door", Collections.nCopies(3, "[8]"));

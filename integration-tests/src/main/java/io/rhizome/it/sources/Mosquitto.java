@@ -28,7 +28,7 @@ public final class Mosquitto implements AutoCloseable {
       per_listener_settings true
       persistence true
       persistence_location %2$s/
-      max_queued_messages 0
+      %6$s
       set_tcp_nodelay true
       log_type error
       log_type information
@@ -54,8 +54,18 @@ public final class Mosquitto implements AutoCloseable {
     List<JsonNode> get() throws IOException;
   }
 
-  /** Starts a broker. The host's directory can have only one. */
+  /** Starts a broker that queues any number of messages. The host's directory can have only one. */
   public Mosquitto(ProgramHost host) throws IOException, InterruptedException {
+    this(host, "max_queued_messages 0");
+  }
+
+  /** Starts a broker that drops what exceeds Mosquitto's default queue of 1,000 messages. */
+  public static Mosquitto withDefaultQueue(ProgramHost host)
+      throws IOException, InterruptedException {
+    return new Mosquitto(host, "");
+  }
+
+  private Mosquitto(ProgramHost host, String queue) throws IOException, InterruptedException {
     this.host = host;
     host.run(
         "openssl",
@@ -66,7 +76,12 @@ public final class Mosquitto implements AutoCloseable {
     Files.writeString(
         host.directory().resolve("mosquitto.conf"),
         SETTINGS.formatted(
-            System.getProperty("user.name"), host.directory(), host.address(), port, tlsPort));
+            System.getProperty("user.name"),
+            host.directory(),
+            host.address(),
+            port,
+            tlsPort,
+            queue));
     broker = launch();
   }
 

@@ -101,7 +101,8 @@ final class JobSubmitCommand implements Callable<Integer> {
   @Option(
       names = "--expires",
       paramLabel = "TIME",
-      description = "Delete the job and its results after this time, such as 12h (default: 7d).")
+      description =
+          "Delete the job and its results this long after its end, such as 12h (default: 7d).")
   String expires = "";
 
   @Option(
@@ -230,7 +231,7 @@ final class JobSubmitCommand implements Callable<Integer> {
 
   /**
    * Warns about an unknown model. A job may be submitted before its model is pushed, but a
-   * misspelled name would make it wait until it expires.
+   * misspelled name would make it wait until it is cancelled.
    */
   private void warnIfUnknown(NodeClient client, PrintWriter err) {
     try {

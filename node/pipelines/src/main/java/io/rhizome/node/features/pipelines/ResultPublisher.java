@@ -117,8 +117,9 @@ final class ResultPublisher {
       recent.setFrame(input, json.toString());
       return;
     }
-    // A retained message is old. It must neither replace the error of a silent device nor alert.
-    if (!input.isRetained()) {
+    // A retained or late message is old. It must neither replace the error of a silent device nor
+    // alert.
+    if (!input.isOutdated()) {
       reportPresent(input, result);
     }
     boolean wanted = (result.kept() && !repeated) || isHealthEvent(input);
