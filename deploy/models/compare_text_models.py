@@ -89,7 +89,7 @@ def ask(url: str, model: str, task: str) -> tuple[list[Any], str]:
     """Returns the node's answers in the form of `reference`, and the indexes of the texts that it cut."""
     inputs = {"query": [QUERY], "text": TEXTS} if task == RANKING else {"text": TEXTS}
     tensors = [{"name": n, "datatype": "BYTES", "shape": [len(data)], "data": data} for n, data in inputs.items()]
-    body = json.dumps({"inputs": tensors}).encode()
+    body = json.dumps({"inputs": tensors, "parameters": {"truncate": True}}).encode()
     with urllib.request.urlopen(f"{url}/v2/models/{name_of(model)}/infer", body, timeout=300) as response:
         answer = json.load(response)
     data = answer["outputs"][0]["data"]

@@ -18,7 +18,7 @@ client = Client(sys.argv[1])
 embeddings = create_embeddings.sync(client=client, body=models.EmbeddingRequest("embedding", TEXTS))
 vectors = [entry.embedding for entry in embeddings.data]
 assert vectors[0] != vectors[1], embeddings
-assert tei_embed.sync(client=client, body=models.TeiEmbedBody(TEXTS, normalize=False)) == vectors
+assert tei_embed.sync(client=client, body=models.TeiEmbedBody(TEXTS, truncate=False)) == vectors
 
 ranking = rerank.sync(client=client, body=models.RerankRequest("ranking", "Who sleeps?", TEXTS))
 assert [result.index for result in ranking.results] == [1, 0], ranking

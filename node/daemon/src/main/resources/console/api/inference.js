@@ -44,7 +44,12 @@ export async function infer(model, body) {
   const signal = AbortSignal.timeout(INFER_TIMEOUT_MILLIS);
   const response = await send(`${modelPath(model)}/infer`, { body, signal });
   const { outputs, parameters } = await response.json();
-  return { outputs, path: parameters.rhizome_path.split(","), timing: timingOf(response) };
+  return {
+    outputs,
+    cut: parameters.rhizome_truncated,
+    path: parameters.rhizome_path.split(","),
+    timing: timingOf(response),
+  };
 }
 
 /** Streams a chat's answer and reasoning to `onText`, and returns the path and the timing. */

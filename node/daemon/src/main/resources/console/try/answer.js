@@ -46,7 +46,8 @@ function describeTensor({ name, datatype, shape, data }) {
   return `${name} ${datatype}[${shape}]\n${values}${data.length > MAX_SHOWN_ELEMENTS ? ", …" : ""}`;
 }
 
-export function Answer({ request, outputs }) {
+export function Answer({ request, outputs, cut = "" }) {
+  const cutRows = cut.split(",");
   const findings = findingsOf(outputs);
   const group = (list, i) => html`
     <div>
@@ -64,6 +65,12 @@ export function Answer({ request, outputs }) {
               `,
             )
           : "Nothing was found."
+      }
+      ${
+        cutRows.includes(String(i)) &&
+        html`
+          <p class="muted">${request.texts ? "The model read only a part of this text." : "There are more objects."}</p>
+        `
       }
     </div>
   `;

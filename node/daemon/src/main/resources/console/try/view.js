@@ -65,7 +65,7 @@ function Inference({ model, inputs, mesh }) {
         ${
           data &&
           html`
-            <${Answer} request=${data.request} outputs=${data.outputs} />
+            <${Answer} request=${data.request} outputs=${data.outputs} cut=${data.cut} />
           `
         }
         ${

@@ -64,7 +64,7 @@ final class ConsoleIT {
   private static void pushModels(LocalMesh mesh) throws Exception {
     Path sentiment = CHECKOUT.root().resolve("node/executor/src/test/resources/tasks/sentiment");
     mesh.pushImageDigits(2);
-    mesh.operate(2, "model", "push", sentiment.toString(), "--name", "sentiment");
+    mesh.operate(2, "model", "push", sentiment.toString(), "--name", "sentiment", "--truncate");
     mesh.pushBuiltInAs(3, "slow", "timer", "service_millis=150");
     List.of("digits", "sentiment", "slow").forEach(model -> mesh.awaitHolders(model, 1));
   }

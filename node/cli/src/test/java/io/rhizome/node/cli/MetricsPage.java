@@ -39,6 +39,7 @@ final class MetricsPage {
           Map.entry("rhizome_link_monthly_cap_bytes", "`site`; `to`"),
           Map.entry("rhizome_link_requests_total", "`site`; `to`"),
           Map.entry("rhizome_link_thin", "`site`; `to`"),
+          Map.entry("rhizome_truncated_inputs_total", "`model`"),
           Map.entry(
               "rhizome_pipeline_escalations_total", "`outcome`: answered, failed; `pipeline`"),
           Map.entry(

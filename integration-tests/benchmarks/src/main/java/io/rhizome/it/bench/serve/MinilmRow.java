@@ -63,7 +63,15 @@ final class MinilmRow implements ServeRow {
   @Override
   public Readings run(ServeMesh mesh, Scale scale) throws IOException, InterruptedException {
     String downloads = mesh.directory().resolve("downloads").toString();
-    mesh.operate("model", "pull", "hf://" + REPOSITORY, "--name", name(), "--downloads", downloads);
+    mesh.operate(
+        "model",
+        "pull",
+        "hf://" + REPOSITORY,
+        "--name",
+        name(),
+        "--downloads",
+        downloads,
+        "--truncate");
     return new Readings().with("cosine", leastCosine(mesh));
   }
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.client.ModelBundle;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.output.Json;
@@ -138,6 +140,9 @@ class TableSearchTest {
     try {
       outputs = trial.run(TableCheck.read(manifest, rows));
     } catch (InferenceException e) {
+      if (e.detail() == InferenceException.Detail.TIED_NEIGHBOURS) {
+        return compareEachRow(trial, manifest, truth);
+      }
       return truth.has("predict") || e.code() != Code.INVALID_ARGUMENT ? e.toString() : "";
     }
     if (!truth.has("predict")) {
@@ -163,6 +168,27 @@ class TableSearchTest {
       }
     }
     return "";
+  }
+
+  /** A tied row is refused, and the others of its request must still be exact. */
+  private static String compareEachRow(LocalTrial trial, Manifest manifest, JsonNode truth)
+      throws Exception {
+    int rows = truth.path("instances").size();
+    String difference = "";
+    for (int row = 0; rows > 1 && row < rows && difference.isEmpty(); row++) {
+      ObjectNode one = JsonNodeFactory.instance.objectNode();
+      for (var field : truth.properties()) {
+        long width = field.getValue().size() / rows;
+        field
+            .getValue()
+            .valueStream()
+            .skip(row * width)
+            .limit(width)
+            .forEach(one.putArray(field.getKey())::add);
+      }
+      difference = compare(trial, manifest, one);
+    }
+    return difference;
   }
 
   /** Returns whether the two likeliest classes of a row differ only by rounding to FP32. */

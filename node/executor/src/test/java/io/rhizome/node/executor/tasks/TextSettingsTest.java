@@ -10,15 +10,19 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
 import io.rhizome.store.TaskSpec;
+import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,9 +83,15 @@ class TextSettingsTest {
 
   /** Embeds with a model whose vector for a token is its id and 1. */
   private List<Tensor> embed(TestRepository repository, String... texts) throws Exception {
+    return embedAs(TaskOutputs.EMBEDDING, repository, texts);
+  }
+
+  private List<Tensor> embedAs(String output, TestRepository repository, String... texts)
+      throws Exception {
     try (ModelTask task = repository.push()) {
       return task.run(
           List.of(texts("text", texts)),
+          new TaskOptions(List.of(output), 0),
           inputs -> {
             calls.add(inputs);
             long[] ids = longs(inputs.get(0));
@@ -195,6 +205,81 @@ class TextSettingsTest {
 
     assertThat(TruncatedRows.in(outputs)).containsExactly(1);
     assertThat(TruncatedRows.without(outputs)).hasSize(1);
+  }
+
+  @Test
+  void readsTheWordsAfterAnyRunOfWhiteSpace() throws Exception {
+    TestRepository repository =
+        embedder(TOKENS, HIDDEN).with("tokenizer_config.json", "{'max_len':4}");
+
+    for (String gap : List.of(" ".repeat(40_000), " \n\t".repeat(100_000))) {
+      assertThat(TruncatedRows.in(embed(repository, gap + "cat" + gap + "dog" + gap))).isEmpty();
+      assertThat(longs(calls.get(calls.size() - 1).get(0))).containsExactly(2, 6, 8, 3);
+    }
+  }
+
+  @Test
+  void givesThePooledVectorBeforeItsNormalisationOnRequest() throws Exception {
+    String normalised = MODULES.formatted(",{'type':'sentence_transformers.models.Normalize'}");
+    String pooled = "sentence_embedding:FP32[-1,2]";
+
+    for (String outputs : List.of(HIDDEN, HIDDEN + " " + pooled)) {
+      TestRepository repository = embedder(TOKENS, outputs).with("modules.json", normalised);
+      assertThat(floats(embedAs(TaskOutputs.RAW_EMBEDDING, repository, "cat dog").get(0)))
+          .containsExactly(4.75f, 1);
+    }
+    TestRepository closed = embedder(TOKENS, pooled).with("modules.json", normalised);
+    assertThatThrownBy(() -> embedAs(TaskOutputs.RAW_EMBEDDING, closed, "cat"))
+        .hasMessageContaining("only vectors of length 1");
+  }
+
+  @Test
+  void aRankerReadsAsMuchOfATextAsTheRequestAsks() throws Exception {
+    try (ModelTask task = classifier(1, "").push()) {
+      List<Tensor> outputs =
+          task.run(
+              List.of(texts("query", "dog dog"), texts("text", "cat dog")),
+              new TaskOptions(List.of(), 1),
+              tokens -> {
+                assertThat(longs(tokens.get(0))).containsExactly(2, 8, 8, 3, 6, 3);
+                return List.of(floats("logits", List.of(1L, 1L), 0));
+              });
+
+      assertThat(TruncatedRows.in(outputs)).containsExactly(0);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SequenceClassification | logits:FP32[-1,2] | item 1",
+        "TokenClassification | logits:FP32[-1,-1,2] | row 1",
+        "QuestionAnswering | start_logits:FP32[-1,-1] end_logits:FP32[-1,-1] | row 1"
+      })
+  void scoresOfNanNameTheirText(String architecture, String outputs, String row) throws Exception {
+    String config = "{'architectures':['BertFor%s'],'num_labels':2}".formatted(architecture);
+    Tensor texts = texts("text", "cat", "cat dog");
+    ModelCalls nanForDogs =
+        tokens -> {
+          boolean hasDog = LongStream.of(longs(tokens.get(0))).anyMatch(id -> id == 8);
+          List<Tensor> scores = new ArrayList<>();
+          for (TensorSpec output : specs(outputs)) {
+            List<Long> shape = new ArrayList<>(output.shape());
+            shape.set(0, 1L);
+            shape.replaceAll(size -> size == -1 ? tokens.get(0).shape().get(1) : size);
+            float[] values = new float[(int) Tensors.elements(shape)];
+            Arrays.fill(values, hasDog ? Float.NaN : 0);
+            scores.add(floats(output.name(), shape, values));
+          }
+          return scores;
+        };
+
+    try (ModelTask task = repository(TOKENS, outputs, config).push()) {
+      List<Tensor> inputs =
+          architecture.startsWith("Q") ? List.of(texts("question", "cat"), texts) : List.of(texts);
+      assertThatThrownBy(() -> task.run(inputs, nanForDogs)).hasMessageContainingAll("NaN", row);
+    }
   }
 
   @Test

@@ -207,6 +207,15 @@ final class PolicyRoutingTest {
   }
 
   @Test
+  void aRouteWithTheReservedNamePermitsCutsForItsModels() {
+    policy.put("Route", "rhizome.truncate.minilm", "{\"models\":\"minilm\"}");
+    policy.put("Route", "all", "{\"models\":\"*\"}");
+
+    assertThat(routing.limits(request("minilm", "")).mayTruncate()).isTrue();
+    assertThat(routing.limits(request("e5", "")).mayTruncate()).isFalse();
+  }
+
+  @Test
   void routesMatchBothTheAliasAndTheModelName() {
     policy.put("Route", "alias", "{\"models\":\"prod\",\"residencyZones\":[\"eu\",\"ch\"]}");
     policy.put(

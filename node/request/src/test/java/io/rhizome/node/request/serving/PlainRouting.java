@@ -16,7 +16,7 @@ import java.util.Map;
 
 /** A routing that tests configure without a policy store. */
 public final class PlainRouting implements Routing {
-  RouteLimits limits = RouteLimits.NONE;
+  public volatile RouteLimits limits = RouteLimits.NONE;
   final Map<NodeId, Place> places = new HashMap<>();
   private Router router = new HotCold();
   private RouteRules rules = RouteRules.NONE;

@@ -134,6 +134,7 @@ final class RestFixture implements AutoCloseable {
   static final String METRICS = "# TYPE made_up counter\nmade_up 1\n";
 
   final ScriptedExecutor executor = new ScriptedExecutor();
+  final PlainRouting routing = new PlainRouting();
 
   /** The engine beside this node. */
   final ScriptedEngines engines = new ScriptedEngines();
@@ -204,7 +205,7 @@ final class RestFixture implements AutoCloseable {
                 () -> Bytes.EMPTY,
                 null),
             access::requireModel,
-            new PlainRouting(),
+            routing,
             new AdmissionDriver(new AdmissionConfig(8, 8, 64), System::nanoTime),
             memory,
             new NodeRuntime(System::nanoTime, InstantSource.system(), () -> new Random(1)));
@@ -514,6 +515,9 @@ final class RestFixture implements AutoCloseable {
     volatile Datatype answers = Datatype.FP32;
     volatile boolean brokenAnswers;
 
+    /** The rows that each answer marks as cut, at 16 tokens. */
+    volatile List<Integer> cut = List.of();
+
     /** Responses to requests that arrived while the executor hung. */
     final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
 
@@ -550,6 +554,9 @@ final class RestFixture implements AutoCloseable {
 
     private void answer(Inference request, Responses responses) {
       responses.onStarted();
+      if (!cut.isEmpty()) {
+        responses.onTruncated(cut, 16);
+      }
       responses.onResponse(request.inputs().stream().map(this::echo).toList());
       responses.onCompleted();
     }

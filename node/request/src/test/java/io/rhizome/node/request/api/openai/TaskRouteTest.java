@@ -91,6 +91,14 @@ class TaskRouteTest {
   }
 
   @Test
+  void refusesTheNanOfAnOlderHolder() throws Exception {
+    TaskRequest request = read("/v1/embeddings", EMBEDDER, "{'input':['a','b']}");
+
+    assertThatThrownBy(() -> request.answer(floats(2, List.of(), 1, 2, 3, Float.NaN)))
+        .hasMessageStartingWith("row 1: the model computed NaN");
+  }
+
+  @Test
   void answersInBothFormsOfOllama() throws Exception {
     assertThat(
             answer(
