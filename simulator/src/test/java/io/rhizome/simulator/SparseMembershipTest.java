@@ -191,6 +191,11 @@ final class SparseMembershipTest {
     lose(1, 79, 0);
     await(600, () -> needs().noneMatch(LinkList.Need.ALL::equals));
     assertThat(nodes.get(79).reachability(nodes.get(40))).isInstanceOf(Reachability.Via.class);
+
+    simulation.crash(nodes.get(50));
+    await(120, () -> nodes.get(79).statusOf(nodes.get(50)) == Member.Status.DEAD);
+    simulation.run(Duration.ofSeconds(90));
+    assertThat(needs()).as("while a member is dead").doesNotContain(LinkList.Need.ALL);
   }
 
   private long askingNodes() {

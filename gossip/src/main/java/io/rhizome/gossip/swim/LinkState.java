@@ -92,6 +92,9 @@ final class LinkState {
   /** True if no free way leads to some near member. A metered link between two others may. */
   private boolean lacksFreeWays;
 
+  /** The same for the members that are alive. No list would give a way to one that has crashed. */
+  private boolean lacksFreeWaysToLiving;
+
   private long heardNanos = Long.MIN_VALUE / 2;
 
   /** A way, with the time at which the lists last showed it. */
@@ -227,7 +230,7 @@ final class LinkState {
         reached.keySet().stream()
             .filter(peer -> peer.link.isSilent() || search.awaitsAnswer(peer))
             .toList();
-    Need need = demand.review(now, relayed, slowLinks.review(), lacksFreeWays, out);
+    Need need = demand.review(now, relayed, slowLinks.review(), lacksFreeWaysToLiving, out);
     SortedMap<NodeId, LinkList> current = table.linkLists();
     Need nearby = need;
     boolean askedFromAfar = false;
@@ -364,16 +367,20 @@ final class LinkState {
     lacksWays = false;
     LinkGraph.Tree forCalls = graph.treeFrom(self, Way.MAX_LINKS);
     LinkGraph.Tree whole = graph.treeFrom(self, Integer.MAX_VALUE);
-    lacksFreeWays =
-        table.usable().meteredCount() > 0
-            && now - sparseSinceNanos > NEXT_WAY_NANOS
-            && table.all().ordered().stream()
-                .anyMatch(
+    List<Member.Status> withoutFreeWay =
+        table.usable().meteredCount() == 0 || now - sparseSinceNanos <= NEXT_WAY_NANOS
+            ? List.of()
+            : table.all().ordered().stream()
+                .filter(
                     peer ->
                         !peer.metered
                             && peer.status != Member.Status.LEFT
                             && !peer.link.isNeighbour()
-                            && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)));
+                            && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)))
+                .map(peer -> peer.status)
+                .toList();
+    lacksFreeWays = !withoutFreeWay.isEmpty();
+    lacksFreeWaysToLiving = withoutFreeWay.contains(Member.Status.ALIVE);
     reached
         .entrySet()
         .removeIf(

@@ -81,7 +81,7 @@ final class WayDemand {
   /**
    * Returns the need. {@code relayed} are the members that have left a direct ping unanswered, and
    * to which the lists give a way with relays. {@code lacksFreeWays} is true if they show no free
-   * way to some near member.
+   * way to some near member that is alive.
    */
   Need review(
       long now,
