@@ -109,7 +109,7 @@ public final class FakeNode {
   private volatile @Nullable EpochStatement epoch;
   private volatile byte[] pushed = new byte[0];
   private final HealthStatusManager health = new HealthStatusManager();
-  private final ShowModelResponse shown;
+  private volatile ShowModelResponse shown;
 
   public final FakeJobs jobs = new FakeJobs();
 
@@ -235,6 +235,14 @@ public final class FakeNode {
   /** The manifest of the last push. */
   public Manifest pushed() {
     return ManifestJson.parse(pushed);
+  }
+
+  /** Makes the node show the last push as its version of digits. */
+  public void showLastPush() {
+    shown =
+        shown.toBuilder()
+            .setSigned(shown.getSigned().toBuilder().setManifest(ByteString.copyFrom(pushed)))
+            .build();
   }
 
   /** Makes health checks report NOT_SERVING. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.ConversionCheck;
@@ -195,6 +196,9 @@ final class ModelPublisher {
   /** Signs and uploads a model as that version, or as the next one if the number is 0. */
   private int send(Draft draft, long number, WorkFolder work, CommandSpec spec) throws Exception {
     PrintWriter err = spec.commandLine().getErr();
+    if (example != null) {
+      LinkedFiles.requireInOwnFolder(example);
+    }
     Draft full =
         example == null ? draft : draft.withExample(ExampleFile.convert(example, work.newFolder()));
     Draft model = conversion.applyPrecision(full, work, err);
@@ -233,6 +237,10 @@ final class ModelPublisher {
     return target.onEach(
         err,
         (client, prefix) -> {
+          client
+              .newestManifest(manifest.name())
+              .filter(earlier -> earlier.version() < manifest.version())
+              .ifPresent(earlier -> steps.requireKept(earlier, manifest));
           PushModelResponse pushed =
               new ModelUpload(client, key, TransferDisplay.on(err, prefix)).send(manifest, files);
           spec.commandLine()

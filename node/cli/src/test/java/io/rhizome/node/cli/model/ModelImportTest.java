@@ -193,6 +193,29 @@ class ModelImportTest {
   }
 
   @Test
+  void refusesToDropTheStepsOfTheVersionBeforeUnlessTheirOptionsAreEmpty() throws Exception {
+    Path digits = MODELS.resolve("digits.onnx");
+    Path names = Files.writeString(dir.resolve("names.txt"), "a\n".repeat(10));
+    String before = "--preprocess=decode(gray) resize(8,8)";
+    String after = "--postprocess=softmax topk(1)";
+    push(digits, "--model-version=4", before, after, "--labels=" + names);
+    node.showLastPush();
+
+    CliRun refused = push(digits);
+
+    assertThat(refused.status()).isNotZero();
+    assertThat(refused.err())
+        .contains(
+            "add: --preprocess 'decode(gray) resize(8,8)' --postprocess 'softmax topk(1)' --labels FILE;",
+            "add: --preprocess= --postprocess= --labels=");
+    assertThat(push(digits, before, after).err()).contains("to keep them, add: --labels FILE;");
+    assertThat(node.pushed().version()).isEqualTo(4);
+    assertThat(push(digits, before, after, "--labels=" + names).status()).isZero();
+    assertThat(push(digits, "--preprocess=", "--postprocess=", "--labels=").status()).isZero();
+    assertThat(node.pushed().preprocess()).isEmpty();
+  }
+
+  @Test
   void takesTheWeightsIfTheOnnxFileLacksADenseLayer() throws Exception {
     Path folder = Files.createDirectories(dir.resolve("embedder/onnx")).resolveSibling("");
     Files.copy(MODELS.resolve("digits.onnx"), folder.resolve("onnx/model.onnx"));
