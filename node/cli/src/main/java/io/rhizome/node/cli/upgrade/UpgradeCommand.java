@@ -12,6 +12,7 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.cli.policy.Protection;
 import io.rhizome.node.core.fleet.ApplyWarnings;
 import io.rhizome.node.core.resources.PlannedChange;
 import io.rhizome.node.core.resources.ResourceDocument;
@@ -99,6 +100,11 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Option(names = "--no-wait", description = "End once the upgrade has begun.")
   boolean noWait;
 
+  @Option(
+      names = "--yes",
+      description = "If the mesh is not protected, sign its policy without asking.")
+  boolean yes;
+
   @Override
   public Integer call() throws IOException, StatusException, InterruptedException {
     if (files.isEmpty()) {
@@ -107,12 +113,22 @@ public final class UpgradeCommand implements Callable<Integer> {
           "missing a package, or a command: status, stop, resume, complete or undo");
     }
     long version;
-    try (Packages packages = new Packages();
-        PolicyView view = policy.openExcerpt()) {
+    try (Packages packages = new Packages()) {
       for (Path file : files) {
         packages.add(file);
       }
       List<Release> releases = packages.releases(downgradeFrom);
+      Protection.offer(policy, spec.commandLine().getErr(), yes);
+      version = begin(releases, packages);
+    }
+    UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
+    return noWait ? watch.show() : watch.follow(version);
+  }
+
+  /** Sends the files, writes the Upgrade, and returns that version of policy. */
+  private long begin(List<Release> releases, Packages packages)
+      throws IOException, StatusException, InterruptedException {
+    try (PolicyView view = policy.openExcerpt()) {
       // A wrong flag must fail before the files are sent.
       ResourceDocument document = document(releases, view);
       push(releases, packages);
@@ -121,7 +137,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       try (NodeClient client = policy.node.connect()) {
         LongTextNotice.print(client, view, spec.commandLine().getErr());
       }
-      version = view.propose(List.of(PlannedChange.of(document, view.snapshot()).change()));
+      return view.propose(List.of(PlannedChange.of(document, view.snapshot()).change()));
     } catch (StatusRuntimeException e) {
       if (window != null && e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
         throw new ConfigException(
@@ -130,8 +146,6 @@ public final class UpgradeCommand implements Callable<Integer> {
       }
       throw e;
     }
-    UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
-    return noWait ? watch.show() : watch.follow(version);
   }
 
   private ResourceDocument document(List<Release> releases, PolicyView view) {
