@@ -86,7 +86,10 @@ final class FleetDutiesScenario implements Scenario {
   }
 
   private static void addShip(ScriptedMesh mesh) throws Exception {
-    mesh.join("d", mesh.operate(1, "site", "add", "d", "--no-wait").out().strip());
+    int ship = mesh.enroll("d", mesh.operate(1, "site", "add", "d", "--no-wait").out().strip());
+    assertThat(mesh.tryToOperate(1, "site", "add", "d", "--expires", "10s").err())
+        .contains("node-8 has joined, but has not started yet", "waiting for 1 node(s) of site d");
+    mesh.startJoined(ship);
     assertThat(mesh.operate(1, "site", "add", "d").out()).isEmpty();
     assertThat(mesh.operate(1, "token", "ls").out()).doesNotContain("site=d");
     mesh.awaitOutput(1, "certificate_serial", "status", "--on", "node-8", "--json");

@@ -120,6 +120,11 @@ final class ScriptedMesh implements AutoCloseable {
 
   /** Joins a further node on a site's network, starts it, and returns its number. */
   int join(String site, String token, String... options) throws Exception {
+    return startJoined(enroll(site, token, options));
+  }
+
+  /** Like {@link #join}, but does not start the node. */
+  int enroll(String site, String token, String... options) throws Exception {
     int i = all().size() + 1;
     MeshNode node = mesh.add(mesh.host("node-" + i, site), site);
     List<String> words =
@@ -127,6 +132,10 @@ final class ScriptedMesh implements AutoCloseable {
     words.addAll(List.of(options));
     String out = new Program(world, node.host(), words).await(LIMIT).orThrow().out();
     joinedIds.put(i, JOINED.matcher(out).results().findFirst().orElseThrow().group(1));
+    return i;
+  }
+
+  int startJoined(int i) throws Exception {
     restart(i);
     eventually(() -> admin(i, "policy/status"));
     return i;

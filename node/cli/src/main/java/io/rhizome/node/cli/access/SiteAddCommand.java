@@ -8,6 +8,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
@@ -127,6 +128,7 @@ final class SiteAddCommand implements Callable<Integer> {
       return 0;
     }
     Set<String> certified = new HashSet<>();
+    int announced = -1;
     while (tryToCertify(certified, err) + away.size() < nodes) {
       if (noWait) {
         err.println(
@@ -138,6 +140,13 @@ final class SiteAddCommand implements Callable<Integer> {
         throw new ConfigException(
             "only %d of %d nodes of site %s came up in time; run this again"
                 .formatted(certified.size(), nodes, site));
+      }
+      if (announced != certified.size()) {
+        announced = certified.size();
+        err.println(
+            "waiting for %d node(s) of site %s to start; Ctrl-C ends only the command"
+                .formatted(nodes - announced - away.size(), site));
+        err.flush();
       }
       Thread.sleep(POLL_PERIOD.toMillis());
     }
@@ -231,22 +240,25 @@ final class SiteAddCommand implements Callable<Integer> {
 
   private void noteAbsent(PolicyView view, Roster.@Nullable Entry dead, PrintWriter err) {
     List<String> ofSite = SiteCommand.nodesAt(site, view);
-    for (NodeInfo node : view.requireNodes()) {
-      String id = node.getNodeId();
-      if (ofSite.contains(id)
-          && !NodeChoice.isUp(node)
+    Map<String, NodeInfo> listed = new TreeMap<>();
+    view.requireNodes().forEach(node -> listed.put(node.getNodeId(), node));
+    PolicyNames names = new PolicyNames(view);
+    for (String id : ofSite) {
+      // A node that has never run may be known only to policy.
+      NodeInfo node = listed.get(id);
+      if ((node == null || !NodeChoice.isUp(node))
           && (dead == null || !dead.id().toString().equals(id))) {
-        boolean hasRun = !node.getApiAddress().isEmpty();
+        boolean hasRun = node != null && !node.getApiAddress().isEmpty();
         if (hasRun) {
           away.add(id);
         }
         err.println(
             "%s %s. If it is dead: rhizome site add %s --replace %s"
                 .formatted(
-                    NodeChoice.name(node),
+                    names.name(EnrollmentKind.NODE.key(id)),
                     hasRun
                         ? "is away; if it has no certificate, run this again when it is back"
-                        : "has joined, but has not started yet",
+                        : "has joined, but has not started yet; run `rhizome up` on its machine",
                     site,
                     NodeChoice.shortId(id)));
       }
