@@ -28,7 +28,24 @@ class LaunchersTest {
         .contains("java.base/java.nio", "-Dai.djl.offline=", "-Dfile.encoding=")
         // On Unix, the locale sets the encoding.
         .filteredOn(flag -> !flag.equals("-Dfile.encoding="))
-        .hasSameElementsAs(flags("rhizome"));
+        .hasSameElementsAs(
+            flags("rhizome").stream().filter(flag -> !flag.equals("-Duser.home=")).toList());
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
+  void javasHomeIsThatOfTheEnvironment(@TempDir Path javaHome) throws IOException {
+    assertThat(javaArguments(javaHome, "Linux", "up")).contains("-Duser.home=" + javaHome + " ");
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
+  void scriptsPrintTheirHelpWithoutABuild() throws Exception {
+    for (String script : List.of("demo", "image", "package", "base-image", "install")) {
+      ProcessBuilder help = new ProcessBuilder("sh", "../../deploy/" + script, "--help");
+      assertThat(outputOf(help)).contains("deploy/" + script + " [");
+      assertThat(help.start().waitFor()).as(script).isZero();
+    }
   }
 
   @Test
@@ -145,6 +162,7 @@ class LaunchersTest {
     ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", command, "DIR");
     launcher.environment().put("JAVA_HOME", javaHome.toString());
     launcher.environment().put("PATH", javaHome.resolve("bin") + ":" + System.getenv("PATH"));
+    launcher.environment().put("HOME", javaHome.toString());
     launcher.environment().remove("RHIZOME_JAVA_OPTS");
     return outputOf(launcher);
   }
