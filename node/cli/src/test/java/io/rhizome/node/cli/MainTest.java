@@ -9,12 +9,14 @@ import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.cli.output.ErrorText;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -171,6 +173,23 @@ class MainTest {
           .contains(
               "a port is in use: stop the process that uses it, or choose other ports, as in --set")
           .contains("http.port=", "api.port=", "mesh.port=");
+    }
+  }
+
+  @Test
+  void namesOtherReasonsWhyAPortCannotBeBound() {
+    BiFunction<String, Boolean, String> explain =
+        (reason, epoll) ->
+            ErrorText.of(
+                new IOException(
+                    "Failed to bind",
+                    epoll
+                        ? new IOException("bind(..) failed: " + reason)
+                        : new BindException(reason)));
+    for (boolean epoll : new boolean[] {true, false}) {
+      assertThat(explain.apply("Permission denied", epoll)).contains("below 1024");
+      assertThat(explain.apply("Cannot assign requested address", epoll)).contains("mesh.bind");
+      assertThat(explain.apply("Invalid argument", epoll)).endsWith("Invalid argument");
     }
   }
 }

@@ -79,6 +79,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,8 @@ public final class NodeClient implements AutoCloseable {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Pattern RESET = Pattern.compile("reset|Broken pipe");
 
   private static final int MAX_HOLDERS_ASKED = 3;
 
@@ -593,7 +596,7 @@ public final class NodeClient implements AutoCloseable {
               new SimpleForwardingClientCallListener<>(listener) {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
-                  super.onClose(explain(status), trailers);
+                  super.onClose(explain(Causes.withoutInternals(status)), trailers);
                 }
               },
               headers);
@@ -615,12 +618,16 @@ public final class NodeClient implements AutoCloseable {
             "%s is the REST port; commands use %d, or the node's api.port"
                 .formatted(address.endpoint(), NodeAddress.PORT));
       }
-      // A port with TLS ends a plain connection by a close or a reset, depending on timing.
-      boolean reset = cause != null && String.valueOf(cause.getMessage()).contains("reset");
-      if (trust == null && (reset || description.contains("closed for unknown reason"))) {
+      // A connection ends by a close or a reset, depending on timing.
+      boolean reset = cause != null && RESET.matcher(String.valueOf(cause.getMessage())).find();
+      if (reset || description.contains("closed for unknown reason")) {
         return status.withDescription(
-            "%s closed the connection; if it speaks TLS, pass %s"
-                .formatted(address, address.endpoint()));
+            "%s closed the connection; the node may have stopped, so see its log and run the command again%s"
+                .formatted(
+                    address,
+                    address.transport() == NodeAddress.Transport.PLAIN
+                        ? "; if it speaks TLS, pass " + address.endpoint()
+                        : ""));
       }
       if (cause != null && Causes.find(cause, NoRouteToHostException.class) != null) {
         return status.withDescription(

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import org.jspecify.annotations.Nullable;
 
 /** Formats a failure as one line, with a remedy if one is known. */
 public final class ErrorText {
@@ -25,10 +26,9 @@ public final class ErrorText {
     if (failure instanceof StatusException e) {
       return ofStatus(e.getStatus());
     }
-    if (portInUse(failure)) {
-      return failure.getMessage()
-          + "; a port is in use: stop the process that uses it, or choose other ports, as in"
-          + " --set http.port=8010 --set api.port=8011 --set mesh.port=7710";
+    String unbound = whyNotBound(failure);
+    if (unbound != null) {
+      return failure.getMessage() + "; " + unbound;
     }
     if (failure instanceof NoSuchFileException e) {
       return e.getFile() + ": no such file";
@@ -50,13 +50,32 @@ public final class ErrorText {
     return userFacing ? message : failure.getClass().getSimpleName() + ": " + message;
   }
 
-  private static boolean portInUse(Throwable failure) {
-    // Netty's epoll transport throws its own type, recognisable only by the message.
-    return Causes.of(failure)
-        .anyMatch(
-            cause ->
-                cause instanceof BindException
-                    || String.valueOf(cause.getMessage()).contains("Address already in use"));
+  /** Explains a failure to bind a port, which only the system's message tells apart; else null. */
+  private static @Nullable String whyNotBound(Throwable failure) {
+    // Netty's epoll transport throws its own type.
+    String reason =
+        Causes.of(failure)
+            .filter(
+                cause ->
+                    cause instanceof BindException
+                        || String.valueOf(cause.getMessage()).startsWith("bind(..) failed"))
+            .map(cause -> String.valueOf(cause.getMessage()))
+            .reduce((outer, inner) -> inner)
+            .orElse(null);
+    if (reason == null) {
+      return null;
+    }
+    String otherPorts =
+        "choose other ports, as in --set http.port=8010 --set api.port=8011 --set mesh.port=7710";
+    if (reason.contains("already in use")) {
+      return "a port is in use: stop the process that uses it, or " + otherPorts;
+    }
+    if (reason.contains("Permission denied")) {
+      return "this account may not use that port, as is usual below 1024: " + otherPorts;
+    }
+    return reason.contains("assign requested address")
+        ? "this machine does not have that address: set http.bind, api.bind or mesh.bind to one that it has, or to 0.0.0.0"
+        : reason;
   }
 
   private static String ofStatus(Status status) {

@@ -12,6 +12,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.rhizome.client.calls.Causes;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -246,10 +247,10 @@ public final class CallTimeouts implements ClientInterceptor {
     }
   }
 
-  /** Replaces gRPC's words for a connection that this node gave up. */
+  /** Replaces gRPC's words for a connection that this node gave up, or that broke. */
   private static Status explain(Status status) {
     return "Channel shutdownNow invoked".equals(status.getDescription())
         ? status.withDescription("the node stopped answering, or restarted")
-        : status;
+        : Causes.withoutInternals(status);
   }
 }
