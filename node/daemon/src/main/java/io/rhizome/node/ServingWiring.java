@@ -215,6 +215,7 @@ final class ServingWiring {
     RequestCounters counters = serving.counters();
     return MemoryReclaimer.start(
         runtime,
+        inFlight,
         serving::activeRequests,
         () -> counters.served() + counters.forwarded() + counters.failed());
   }

@@ -70,6 +70,11 @@ public interface Executor extends AutoCloseable {
     return Long.MAX_VALUE;
   }
 
+  /** Returns the bytes that must be freed so that a load is not refused; 0 or less if none. */
+  default long lackingMemory(Manifest manifest, Device device) {
+    return 0;
+  }
+
   /**
    * Stops accepting requests for a model, waits for those in flight, and frees its memory.
    * Completes immediately if the model is not loaded.

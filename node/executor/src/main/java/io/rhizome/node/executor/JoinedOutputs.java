@@ -12,6 +12,7 @@ public final class JoinedOutputs {
   private final long allRows;
   private long rows;
   private long bytes;
+  private long nextCheckBytes;
   private boolean joinable = true;
 
   /** Creates an empty collection for a request with that many rows. */
@@ -38,6 +39,7 @@ public final class JoinedOutputs {
     long expected = rowsOfOneSize && rows > 0 ? bytes / rows * allRows : bytes;
     if (rows < allRows || !parts.isEmpty()) {
       requireFits(expected);
+      requireMemory(expected);
     }
     parts.put(position, outputs);
   }
@@ -55,6 +57,15 @@ public final class JoinedOutputs {
           Code.INVALID_ARGUMENT,
           "the answer for %d rows takes at least %d bytes, at most %d are allowed: send fewer at once, or raise RHIZOME_HEAP"
               .formatted(allRows, expected, RequestLimits.MAX_JOINED_BYTES));
+    }
+  }
+
+  /** Fails early if the missing parts and the joined copy would not fit beside other answers. */
+  private void requireMemory(long expected) throws InferenceException {
+    if (bytes >= nextCheckBytes) {
+      nextCheckBytes = bytes + Headroom.MIN_BYTES;
+      Headroom.current().reserve(2 * expected - bytes, 0);
+      Headroom.current().release();
     }
   }
 
@@ -79,6 +90,14 @@ public final class JoinedOutputs {
           "the model's outputs differ in shape between the rows of a request; send each row in a request of its own");
     }
     List<List<Tensor>> ordered = List.copyOf(parts.values());
-    return ordered.size() == 1 ? ordered.get(0) : BatchRows.join(ordered);
+    if (ordered.size() == 1) {
+      return ordered.get(0);
+    }
+    Headroom.current().reserve(bytes, 0);
+    try {
+      return BatchRows.join(ordered);
+    } finally {
+      Headroom.current().release();
+    }
   }
 }

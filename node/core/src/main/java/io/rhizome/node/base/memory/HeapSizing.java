@@ -13,10 +13,14 @@ package io.rhizome.node.base.memory;
  *                                     old      young
  * after {@link #shrink}                50 MB    8 MB
  * after a full collection under load  200 MB   25 MB
- * the same, if memory is scarce        33 MB    8 MB
+ * the same, if memory is scarce        36 MB    8 MB
  * </pre>
  *
- * <p>Not thread-safe.
+ * <p>Garbage fills that free space in the end, and the kernel kills a process for garbage too. So
+ * unless memory is ample, the free space is a quarter of the free memory, and each full collection
+ * also shrinks the heap to that.
+ *
+ * <p>Thread-safe.
  */
 final class HeapSizing {
   /** Load grows the heap in one step, so that full collections stay rare. */
@@ -25,11 +29,14 @@ final class HeapSizing {
   /** A short burst fits without a full collection, and the young generation stays small. */
   private static final int QUIET_FREE_PERCENT = 60;
 
-  /** Garbage must be collected before the kernel kills the process for it. */
-  private static final int SCARCE_FREE_PERCENT = 40;
+  /** The heap's free space may take this share of the free memory. */
+  private static final int SPACE_DIVISOR = 4;
 
-  /** The memory that holds a heap which has grown in one step, and as much again for the rest. */
-  private static final long AMPLE_BYTES = 512L << 20;
+  /** With less free space, full collections would follow each other. */
+  private static final long MIN_SPACE_BYTES = 16 << 20;
+
+  /** A full collection shrinks the heap only if its free space is this much above the aim. */
+  private static final int TOLERANCE_PERCENT = 5;
 
   /** At one or two milliseconds each, this many collections take 1 to 2% of a second. */
   private static final int BUSY_COLLECTIONS = 10;
@@ -44,22 +51,36 @@ final class HeapSizing {
   }
 
   private final Collector collector;
-  private final boolean scarce;
+  private final long maxHeapBytes;
+  private int minPercent = BUSY_FREE_PERCENT;
+  private int maxPercent = 100;
   private boolean grown;
 
-  /**
-   * Creates the sizing of one heap.
-   *
-   * @param memoryBytes the memory of the machine, or the limit of the process's control group
-   */
-  HeapSizing(Collector collector, long memoryBytes) {
+  HeapSizing(Collector collector, long maxHeapBytes) {
     this.collector = collector;
-    scarce = memoryBytes < AMPLE_BYTES;
+    this.maxHeapBytes = maxHeapBytes;
   }
 
-  /** Lets the heap grow under load. */
-  void allowGrowth() {
-    collector.keepFree(scarce ? SCARCE_FREE_PERCENT : BUSY_FREE_PERCENT, 100);
+  /**
+   * Sets how far later full collections grow the heap.
+   *
+   * @param freeBytes the free memory of the machine or of the control group
+   * @param usedBytes the bytes of the objects that the heap has, or is about to get
+   */
+  synchronized void fit(long freeBytes, long usedBytes) {
+    boolean ample = freeBytes / 2 >= maxHeapBytes;
+    double space = Math.max(MIN_SPACE_BYTES, freeBytes / SPACE_DIVISOR);
+    int percent = (int) (100 * space / (space + usedBytes));
+    minPercent = ample ? BUSY_FREE_PERCENT : Math.min(BUSY_FREE_PERCENT, percent);
+    maxPercent = ample ? 100 : minPercent + TOLERANCE_PERCENT;
+    collector.keepFree(minPercent, maxPercent);
+  }
+
+  /** Shrinks a heap whose free space no longer fits the free memory, as after a model's load. */
+  synchronized void shrinkIfOversized(long freeBytes, long unusedHeapBytes) {
+    if (unusedHeapBytes > Math.max(freeBytes, 3 * MIN_SPACE_BYTES)) {
+      collector.collect();
+    }
   }
 
   /**
@@ -68,8 +89,8 @@ final class HeapSizing {
    *
    * @param collections the garbage collections in the last second
    */
-  void growIfBusy(long collections) {
-    if (collections >= BUSY_COLLECTIONS && !grown && !scarce) {
+  synchronized void growIfBusy(long collections) {
+    if (collections >= BUSY_COLLECTIONS && !grown && minPercent > QUIET_FREE_PERCENT) {
       grown = true;
       collector.collect();
     }
@@ -79,12 +100,18 @@ final class HeapSizing {
    * Returns the heap's free pages to the operating system. A second collection then adds untouched
    * space, without which the next requests would cause a full collection.
    */
-  void shrink() {
+  synchronized void shrink() {
     grown = false;
+    compact();
+    collector.keepFree(Math.min(minPercent, QUIET_FREE_PERCENT), 100);
+    collector.collect();
+    collector.keepFree(minPercent, maxPercent);
+  }
+
+  /** Returns all of the heap's free pages to the operating system. */
+  synchronized void compact() {
     collector.keepFree(0, 0);
     collector.collect();
-    collector.keepFree(scarce ? SCARCE_FREE_PERCENT : QUIET_FREE_PERCENT, 100);
-    collector.collect();
-    allowGrowth();
+    collector.keepFree(minPercent, maxPercent);
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.base.memory;
 
 import io.netty.util.internal.PlatformDependent;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.protocol.Reasons;
 import java.util.Comparator;
 import java.util.Optional;
@@ -12,11 +13,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The shared memory budget for requests, responses and uploads. An eighth is reserved for small
- * messages. Thread-safe; does not block.
+ * messages. A reservation must also fit the {@link Headroom} of the process. Thread-safe; blocks
+ * only for a collection of garbage.
  *
  * <p>If the budget is exhausted, stalled clients are evicted first, then the newest partly received
  * requests. Complete requests and the oldest partial one therefore make progress, however many
@@ -31,6 +34,9 @@ public final class InFlightBytes {
   private static final long SMALL_BYTES = 64 << 10;
   private static final long SHARE_OF_SMALL = 8;
 
+  /** Messages may take this much together even if the process has next to no memory left. */
+  private static final long UNCHECKED_BYTES = 4 << 20;
+
   /** The additional time that a client gets to read each response byte: 1 MB/s. */
   private static final long NANOS_PER_BYTE = 1_000;
 
@@ -41,6 +47,7 @@ public final class InFlightBytes {
 
   private final LongSupplier clock;
   private final BooleanSupplier scarce;
+  private final Supplier<Headroom> headroom;
   private final AtomicLong held = new AtomicLong();
   private final AtomicLong arrivals = new AtomicLong();
 
@@ -65,15 +72,21 @@ public final class InFlightBytes {
    * @param scarce true while connection buffers are so scarce that all reservations must fail
    */
   InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce) {
-    this(limit, clock, scarce, SMALL_BYTES);
+    this(limit, clock, scarce, Headroom::current, SMALL_BYTES);
   }
 
   /** Creates a budget for unknown callers, who lose even small holds if they stall. */
   public static InFlightBytes forUnknownCallers(long limit, LongSupplier clock) {
-    return new InFlightBytes(limit, clock, InFlightBytes::areBuffersScarce, 0);
+    return new InFlightBytes(limit, clock, InFlightBytes::areBuffersScarce, Headroom::current, 0);
   }
 
-  private InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce, long keptBytes) {
+  InFlightBytes(
+      long limit,
+      LongSupplier clock,
+      BooleanSupplier scarce,
+      Supplier<Headroom> headroom,
+      long keptBytes) {
+    this.headroom = headroom;
     this.keptBytes = keptBytes;
     this.limit = limit;
     this.clock = clock;
@@ -91,6 +104,11 @@ public final class InFlightBytes {
   /** The size of the budget. */
   public long limit() {
     return limit;
+  }
+
+  /** Returns whether a large message is being received, parsed or sent. */
+  boolean hasLargeTransfer() {
+    return !evictable.isEmpty();
   }
 
   /** The number of bytes held. */
@@ -125,17 +143,6 @@ public final class InFlightBytes {
     return new Hold(0, onEvicted, 0);
   }
 
-  /** Reserves {@code bytes} in addition to {@code own}. Always succeeds for the only holder. */
-  private boolean tryGrow(long own, long beside, long bytes) {
-    long most = own + bytes <= SMALL_BYTES ? limit : limit - limit / SHARE_OF_SMALL;
-    long before = held.getAndAdd(bytes);
-    if (before > own + beside && before + bytes > most) {
-      held.addAndGet(-bytes);
-      return false;
-    }
-    return true;
-  }
-
   private Optional<Hold> victim(Hold requester) {
     long now = clock.getAsLong();
     return evictable.stream()
@@ -155,6 +162,7 @@ public final class InFlightBytes {
 
     private final @Nullable Runnable onEvicted;
     private final long besideBytes;
+    private volatile Headroom.@Nullable Shortage shortage;
     private volatile boolean waiting;
     private volatile long stalledNanos;
     private long moved;
@@ -175,11 +183,16 @@ public final class InFlightBytes {
      * Reserves more bytes. Returns false, leaving the reservation unchanged, if they do not fit.
      */
     public boolean grow(long more) {
+      return grow(more, false);
+    }
+
+    private boolean grow(long more, boolean waits) {
+      shortage = null;
       if (scarce.getAsBoolean()) {
         return false;
       }
       long own = bytes.get();
-      while (own == CLOSED || !tryGrow(own, besideBytes, more)) {
+      while (own == CLOSED || !tryGrow(own, more, waits)) {
         Optional<Hold> victim = own == CLOSED ? Optional.empty() : victim(this);
         if (victim.isEmpty()) {
           return false;
@@ -203,16 +216,50 @@ public final class InFlightBytes {
       if (!waitQueue.contains(this)) {
         waitQueue.add(this);
       }
-      boolean grown = waitQueue.peek() == this && grow(more);
+      boolean grown = waitQueue.peek() == this && grow(more, true);
       if (grown || bytes.get() == CLOSED) {
         waitQueue.remove(this);
       }
       return grown;
     }
 
+    /**
+     * Reserves {@code more} in addition to {@code own}. The only holder may exceed the budget, but
+     * not the memory of the process. A caller that waits has only an estimate, and no way to fail.
+     */
+    private boolean tryGrow(long own, long more, boolean waits) {
+      long most = own + more <= SMALL_BYTES ? limit : limit - limit / SHARE_OF_SMALL;
+      long before = held.getAndAdd(more);
+      long others = Math.max(0, before - own - besideBytes);
+      boolean fits = others == 0 || before + more <= most;
+      // Small messages are checked together, each time their sum has grown by a step.
+      if (fits
+          && (waits ? others : before + more) > UNCHECKED_BYTES
+          && (before + more) / Headroom.MIN_BYTES != before / Headroom.MIN_BYTES) {
+        shortage = headroom.get().admit(more, others);
+        fits = shortage == null;
+      }
+      if (!fits) {
+        held.addAndGet(-more);
+      }
+      return fits;
+    }
+
+    /** Returns whether the last reservation failed although no other request has memory. */
+    public boolean canNeverFit() {
+      Headroom.Shortage last = shortage;
+      return last != null && last.lasting();
+    }
+
     /** The error message for a failed reservation. */
     public String refusal() {
-      return Reasons.MEMORY_FULL_TEXT + " of the " + limit + " bytes that this node gives them";
+      Headroom.Shortage last = shortage;
+      if (last == null) {
+        return Reasons.MEMORY_FULL_TEXT + " of the " + limit + " bytes that this node gives them";
+      }
+      return last.lasting()
+          ? last.message()
+          : Reasons.MEMORY_FULL_TEXT + " of this node's free memory; try again later";
     }
 
     /** Releases part of the reservation. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.memory;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.base.runtime.ProcessMemory;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.backend.NativeMemory;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -22,31 +22,51 @@ public final class MemoryReclaimer {
   private static final Logger log = LoggerFactory.getLogger(MemoryReclaimer.class);
 
   private final HotSpotCollector collector = new HotSpotCollector();
-  private final HeapSizing heap =
-      new HeapSizing(
-          collector,
-          ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize());
+  private final HeapSizing heap = new HeapSizing(collector, Runtime.getRuntime().maxMemory());
+  private final ProcessGauge gauge;
   private final QuietPeriods quiet = new QuietPeriods();
   private final IntSupplier activeRequests;
   private final LongSupplier endedRequests;
   private long collections = collector.collections();
   private long seconds;
 
-  private MemoryReclaimer(IntSupplier activeRequests, LongSupplier endedRequests) {
+  private MemoryReclaimer(
+      NodeRuntime runtime,
+      InFlightBytes inFlight,
+      IntSupplier activeRequests,
+      LongSupplier endedRequests) {
     this.activeRequests = activeRequests;
     this.endedRequests = endedRequests;
+    this.gauge =
+        new ProcessGauge(
+            collector,
+            heap,
+            () -> activeRequests.getAsInt() <= 1 && !inFlight.hasLargeTransfer(),
+            runtime::nanos);
   }
 
-  /** Starts watching the process. The samples share the wake-ups of other periodic tasks. */
+  /**
+   * Starts watching the process, and gives it its {@link Headroom}. The samples share the wake-ups
+   * of other periodic tasks.
+   */
   public static PeriodicTask start(
-      NodeRuntime runtime, IntSupplier activeRequests, LongSupplier endedRequests) {
-    MemoryReclaimer reclaimer = new MemoryReclaimer(activeRequests, endedRequests);
-    reclaimer.heap.allowGrowth();
+      NodeRuntime runtime,
+      InFlightBytes inFlight,
+      IntSupplier activeRequests,
+      LongSupplier endedRequests) {
+    MemoryReclaimer reclaimer =
+        new MemoryReclaimer(runtime, inFlight, activeRequests, endedRequests);
+    reclaimer.gauge.review();
+    new Headroom(reclaimer.gauge).install();
     return runtime.every(Duration.ofSeconds(1), reclaimer::tick);
   }
 
   private void tick() {
-    heap.growIfBusy(collector.collections() - collections);
+    long recent = collector.collections() - collections;
+    if (recent > 0) {
+      gauge.review();
+    }
+    heap.growIfBusy(recent);
     if (++seconds % QuietPeriods.SAMPLE_PERIOD.toSeconds() == 0) {
       check();
     }

@@ -10,9 +10,33 @@ import org.junit.jupiter.api.Test;
 class HeapSizingTest {
   private final FakeCollector collector = new FakeCollector();
 
+  private HeapSizing withFreeMib(long mib) {
+    HeapSizing sizing = new HeapSizing(collector, 256L << 20);
+    sizing.fit(mib << 20, (long) FakeCollector.LIVE_MIB << 20);
+    return sizing;
+  }
+
+  @Test
+  void garbageGetsAQuarterOfTheFreeMemory() {
+    collector.size = 20;
+    withFreeMib(240);
+    collector.collect();
+
+    assertThat(collector.sizes).containsExactly(20 + 60);
+  }
+
+  @Test
+  void aGrownHeapShrinksWhenModelsHaveTakenItsRoom() {
+    withFreeMib(512).shrinkIfOversized(512L << 20, 180L << 20);
+    assertThat(collector.sizes).isEmpty();
+
+    withFreeMib(80).shrinkIfOversized(80L << 20, 180L << 20);
+    assertThat(collector.sizes).containsExactly(44);
+  }
+
   @Test
   void growsInOneStepUnderLoad() {
-    new HeapSizing(collector, 512L << 20).allowGrowth();
+    withFreeMib(512);
     collector.collect();
 
     assertThat(collector.sizes).containsExactly(200);
@@ -20,7 +44,7 @@ class HeapSizingTest {
 
   @Test
   void shrinksToTheLiveObjectsThenLeavesRoomAndGrowsAgainUnderLoad() {
-    new HeapSizing(collector, 512L << 20).shrink();
+    withFreeMib(512).shrink();
     collector.collect();
 
     assertThat(collector.sizes).containsExactly(20, 50, 200);
@@ -28,10 +52,10 @@ class HeapSizingTest {
 
   @Test
   void growsOnceAfterEachShrinkIfCollectionsAreFrequentUnlessMemoryIsScarce() {
-    new HeapSizing(collector, 192L << 20).growIfBusy(10);
+    withFreeMib(40).growIfBusy(10);
     assertThat(collector.sizes).isEmpty();
 
-    HeapSizing ample = new HeapSizing(collector, 512L << 20);
+    HeapSizing ample = withFreeMib(512);
     ample.shrink();
     ample.growIfBusy(9);
     assertThat(collector.sizes).containsExactly(20, 50);
@@ -45,10 +69,10 @@ class HeapSizingTest {
 
   @Test
   void staysSmallUnderAMemoryLimitThatTheHeapCouldExceed() {
-    new HeapSizing(collector, 192L << 20).shrink();
+    withFreeMib(40).shrink();
     collector.collect();
 
-    assertThat(collector.sizes).containsExactly(20, 33, 33);
+    assertThat(collector.sizes).containsExactly(20, 35, 35);
   }
 
   /** Resizes an old generation with 20 MiB of live objects, as the serial collector does. */

@@ -3,6 +3,8 @@ package io.rhizome.node.base.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.executor.Headroom;
+import io.rhizome.node.protocol.Reasons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +38,49 @@ class InFlightBytesTest {
 
     assertThat(unknown.receiving(() -> {}).grow(100)).isTrue();
     assertThat(evicted[0]).isTrue();
+  }
+
+  @Test
+  void aFullControlGroupRefusesWhatTheBudgetAllowsButLeavesRoomForSmallRequests() {
+    Headroom none = new Headroom(new FullGauge());
+    InFlightBytes large = new InFlightBytes(1L << 30, () -> now, () -> false, () -> none, 0);
+    InFlightBytes.Hold alone = large.hold();
+    assertThat(alone.grow(16 * KIB * KIB)).isFalse();
+    assertThat(alone.canNeverFit()).isTrue();
+    assertThat(alone.refusal()).contains("cannot fit even alone");
+
+    InFlightBytes.Hold small = large.hold();
+    while (small.grow(10 * KIB)) {
+      small = large.hold();
+    }
+    assertThat(large.held()).isBetween(3 * KIB * KIB, 5 * KIB * KIB);
+    assertThat(small.canNeverFit()).isFalse();
+    assertThat(small.refusal()).startsWith(Reasons.MEMORY_FULL_TEXT);
+  }
+
+  private static final class FullGauge implements Headroom.Gauge {
+    @Override
+    public long freeBytes(long comingHeapBytes) {
+      return 0;
+    }
+
+    @Override
+    public long freeHeapBytes() {
+      return Long.MAX_VALUE;
+    }
+
+    @Override
+    public void reclaim(boolean toSystem) {}
+
+    @Override
+    public boolean hasOneRequest() {
+      return true;
+    }
+
+    @Override
+    public long nanos() {
+      return 0;
+    }
   }
 
   @Test

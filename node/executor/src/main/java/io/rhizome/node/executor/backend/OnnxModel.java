@@ -9,6 +9,7 @@ import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.TensorInfo;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.StopSignal;
@@ -98,7 +99,9 @@ final class OnnxModel implements LoadedModel {
         arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));
       }
       try (OrtSession.Result result = call(arguments, shrinks(inputs), stop)) {
-        RequestLimits.requireOutputs(heapBytes(result));
+        long bytes = heapBytes(result);
+        RequestLimits.requireOutputs(bytes);
+        Headroom.current().reserve(bytes, 0);
         List<Tensor> tensors = new ArrayList<>(outputs.size());
         for (Map.Entry<String, OnnxValue> output : result) {
           tensors.add(OnnxTensors.read(output.getKey(), output.getValue()));
@@ -109,6 +112,7 @@ final class OnnxModel implements LoadedModel {
       throw OnnxErrors.ofCall(e);
     } finally {
       arguments.values().forEach(OnnxTensor::close);
+      Headroom.current().release();
     }
   }
 

@@ -12,6 +12,7 @@ import ai.djl.pytorch.engine.PtNDManager;
 import ai.djl.pytorch.engine.PtSymbolBlock;
 import ai.djl.pytorch.jni.IValue;
 import ai.djl.pytorch.jni.JniUtils;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.RequestLimits;
@@ -99,6 +100,7 @@ final class TorchModel implements LoadedModel {
     } catch (EngineException | IllegalStateException | UnsupportedOperationException e) {
       throw new InferenceException(TorchErrors.code(e, Code.MODEL_FAILED), TorchErrors.brief(e), e);
     } finally {
+      Headroom.current().release();
       for (IValue argument : arguments) {
         if (argument != null) {
           argument.close();
@@ -130,6 +132,7 @@ final class TorchModel implements LoadedModel {
       bytes += array.size() * Math.max(1, array.getDataType().getNumOfBytes());
     }
     RequestLimits.requireOutputs(bytes);
+    Headroom.current().reserve(bytes, 0);
     List<Tensor> tensors = new ArrayList<>(found.size());
     for (int i = 0; i < found.size(); i++) {
       tensors.add(read(outputs.get(i).name(), found.get(i)));

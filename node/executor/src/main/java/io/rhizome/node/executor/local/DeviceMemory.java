@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
@@ -16,9 +17,6 @@ import java.util.stream.Stream;
  * memory of cards. Thread-safe.
  */
 final class DeviceMemory {
-  /** Memory reserved for running requests, and for the growth of the Java heap that they cause. */
-  private static final long RESERVE_BYTES = 64 << 20;
-
   private final FreeMemory machine = new FreeMemory();
   private final GpuMonitor gpus;
 
@@ -34,7 +32,7 @@ final class DeviceMemory {
   /** Returns the bytes available for more models. */
   long free(Device device) {
     if (device.usesMainMemory(gpus.latest())) {
-      return machine.bytes() - RESERVE_BYTES;
+      return machine.bytes() - reserveBytes();
     }
     long onCards =
         measure(device).mapToLong(gpu -> gpu.freeBytes() - DeviceChoice.RESERVE_BYTES).sum();
@@ -44,10 +42,25 @@ final class DeviceMemory {
         : onCards;
   }
 
+  /** Returns the bytes that must be freed so that {@link #requireFor} passes. */
+  long lacking(Manifest model, Device device) {
+    return device.usesMainMemory(gpus.latest())
+        ? machine.lackingBytes(model, reserveBytes())
+        : FreeMemory.estimate(model) - free(device);
+  }
+
+  private long reserveBytes() {
+    Runtime java = Runtime.getRuntime();
+    return machine.reserveBytes(java.maxMemory(), java.totalMemory() - java.freeMemory());
+  }
+
   /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
   void requireFor(Manifest model, Device device) throws InferenceException {
     if (device.usesMainMemory(gpus.latest())) {
-      machine.requireFor(model);
+      if (lacking(model, device) > 0) {
+        Headroom.current().reclaim();
+      }
+      machine.requireFor(model, reserveBytes());
       return;
     }
     long needed = FreeMemory.estimate(model);

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * Reports the memory available to this process: Linux's available memory, capped by cgroup limits.
  * The kernel kills a process that exceeds it.
  */
-final class FreeMemory {
+public final class FreeMemory {
   private static final long UNLIMITED = Long.MAX_VALUE;
   private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
   private static final Pattern SPACE = Pattern.compile("\\s+");
@@ -25,6 +25,11 @@ final class FreeMemory {
   private static final long OVERHEAD_DIVISOR = 10;
 
   private static final long SMALL_MODEL_BYTES = 32 << 20;
+
+  private static final int RESERVE_DIVISOR = 3;
+
+  /** This share of the reserve stays free however full the heap is. */
+  private static final int LEAST_RESERVE_DIVISOR = 4;
 
   /** Above {@code memory.high}, the kernel slows a process down until it is of no use. */
   private static final GroupNames VERSION_2 =
@@ -42,7 +47,7 @@ final class FreeMemory {
   private final Path groups;
 
   /** Reads {@code /proc} and {@code /sys/fs/cgroup}. */
-  FreeMemory() {
+  public FreeMemory() {
     this(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
   }
 
@@ -51,18 +56,39 @@ final class FreeMemory {
     this.groups = groups;
   }
 
-  /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
-  void requireFor(Manifest model) throws InferenceException {
+  /**
+   * Returns the free memory that models must leave to requests: as much as the heap may still grow,
+   * and half a heap for buffers and running models. A small machine gives a third of its memory to
+   * all that, so that it can hold models too.
+   *
+   * @param usedHeapBytes the part that is already taken
+   */
+  long reserveBytes(long maxHeapBytes, long usedHeapBytes) {
+    long all = Math.min(maxHeapBytes + maxHeapBytes / 2, totalBytes() / RESERVE_DIVISOR);
+    return Math.max(all / LEAST_RESERVE_DIVISOR, all - usedHeapBytes);
+  }
+
+  /**
+   * Returns the bytes that must be freed before a model may load; 0 or less if it fits. If
+   * evictions cannot keep the whole reserve, a model may take half of it. A tiny one may take more.
+   */
+  long lackingBytes(Manifest model, long reserveBytes) {
     long needed = estimate(model);
-    long left = bytes();
-    if (needed > left) {
+    return needed + Math.min(needed, reserveBytes / 2) - bytes();
+  }
+
+  /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
+  void requireFor(Manifest model, long reserveBytes) throws InferenceException {
+    if (lackingBytes(model, reserveBytes) > 0) {
+      long needed = estimate(model);
       throw new InferenceException(
           Code.OUT_OF_MEMORY,
-          "model '%s' takes about %d MiB of memory, but this machine or its control group has %d MiB left; %sunload another model, or load it on a larger node"
+          "model '%s' takes about %d MiB of memory and requests need %d MiB, but this machine or its control group has %d MiB left; %sunload another model, or load it on a larger node"
               .formatted(
                   model.name(),
                   needed >> 20,
-                  left >> 20,
+                  Math.min(needed, reserveBytes / 2) >> 20,
+                  bytes() >> 20,
                   GgufOptions.isGguf(model)
                       ? "lower its parameter 'context' or 'parallel', "
                       : ""));
@@ -87,14 +113,14 @@ final class FreeMemory {
   }
 
   /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
-  long bytes() {
+  public long bytes() {
     return least("MemAvailable:", true);
   }
 
   /**
    * Returns the bytes of the machine or the tightest cgroup, or {@link Long#MAX_VALUE} if unknown.
    */
-  long totalBytes() {
+  public long totalBytes() {
     return least("MemTotal:", false);
   }
 

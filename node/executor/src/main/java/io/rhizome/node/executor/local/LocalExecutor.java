@@ -4,6 +4,8 @@ package io.rhizome.node.executor.local;
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.ExecutorConfig;
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelServer;
@@ -142,9 +144,7 @@ public final class LocalExecutor implements Executor {
     this.gpus = gpus;
     this.memory = new DeviceMemory(gpus);
     this.workers = new Workers(config.workers(), clocks.elapsed(), starter);
-    this.working =
-        new WorkingMemory(
-            () -> memory.free(Device.CPU), new FreeMemory()::totalBytes, workers::setBlocked);
+    this.working = new WorkingMemory(workers::setBlocked);
     this.backends = List.copyOf(backends);
     this.loader =
         new OnDemandPool(
@@ -240,7 +240,7 @@ public final class LocalExecutor implements Executor {
     LoadedModel model = null;
     boolean good = false;
     try {
-      model = backend.load(manifest, directory, device);
+      model = loadAnnounced(backend, manifest, directory, device);
       if (device.isGpu() && !(model instanceof ModelServer)) {
         String place = "model '%s' on %s: ".formatted(manifest.name(), device);
         model = new WatchedGpuModel(model, error -> gpuLoss.complete(place + error));
@@ -268,6 +268,20 @@ public final class LocalExecutor implements Executor {
           model.close();
         }
       }
+    }
+  }
+
+  /** Keeps requests from taking the memory that the load is about to take. */
+  private LoadedModel loadAnnounced(
+      Backend backend, Manifest manifest, Path directory, Device device) throws InferenceException {
+    // A server maps its weights, which therefore never show as used memory.
+    if (!device.isGpu() && !GgufOptions.isGguf(manifest)) {
+      Headroom.current().announce(FreeMemory.estimate(manifest) + FreeMemory.fileBytes(manifest));
+    }
+    try {
+      return backend.load(manifest, directory, device);
+    } finally {
+      Headroom.current().release();
     }
   }
 
@@ -350,6 +364,11 @@ public final class LocalExecutor implements Executor {
   @Override
   public long freeMemory(Device device) {
     return memory.free(device);
+  }
+
+  @Override
+  public long lackingMemory(Manifest manifest, Device device) {
+    return memory.lacking(manifest, device);
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.node.executor.tasks.ModelCalls;
-import io.rhizome.node.executor.tasks.RowCost;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
@@ -53,13 +52,15 @@ final class RequestCalls implements ModelCalls {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
-    RowCost cost = resident.steps().rowCost(inputs);
     // A full GPU fails the call by itself, whereas the kernel would end the whole process.
-    if (cost.workingBytes() == 0 || resident.device().isGpu()) {
+    if (resident.device().isGpu() || resident.inline()) {
       return callTimed(inputs);
     }
-    long bytes = (long) ((double) cost.workingBytes() * BatchRows.count(inputs));
-    return memory.run(bytes, stop, () -> callTimed(inputs));
+    long rowBytes = resident.steps().rowCost(inputs).workingBytes();
+    long attention = rowBytes == 0 ? 0 : (long) ((double) rowBytes * BatchRows.count(inputs));
+    long bytes =
+        WorkingMemory.estimate(inputs, attention, FreeMemory.fileBytes(resident.manifest()));
+    return memory.run(bytes, attention, stop, () -> callTimed(inputs));
   }
 
   private List<Tensor> callTimed(List<Tensor> inputs) throws InferenceException {

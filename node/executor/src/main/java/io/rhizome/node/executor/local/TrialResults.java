@@ -24,6 +24,9 @@ final class TrialResults {
   /** Loading temporarily needs an extra half of the file size. */
   private static final int LOAD_OVERHEAD_DIVISOR = 2;
 
+  /** A load may borrow this much of that from the reserve for requests. */
+  private static final long BORROWED_BYTES = 64 << 20;
+
   private static final int MAX_KEPT = 1_024;
 
   private record Key(Digest id, boolean onGpu) {}
@@ -53,13 +56,13 @@ final class TrialResults {
     results.put(new Key(id, device.isGpu()), new Result(bytes, model.parameters(), batching));
   }
 
-  /** Returns the peak memory needed to load a model, in bytes. */
+  /** Returns the bytes that a load needs besides the reserve for requests. */
   long neededMemory(Digest id, Manifest model, Device device) {
     Result known = results.get(new Key(id, device.isGpu()));
     long kept = known == null ? FreeMemory.estimate(model) : known.bytes();
     return device.isGpu() || GgufOptions.isGguf(model)
         ? kept
-        : kept + FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR;
+        : kept + Math.max(0, FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR - BORROWED_BYTES);
   }
 
   /** Returns the decision of the last load, unless a Placement has changed the parameters since. */

@@ -1,24 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
-import io.rhizome.node.executor.InferenceException.Detail;
 import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
 
 /**
- * Guards the machine's memory against model calls that are large even for one row, such as a text
- * of 8,192 tokens. They run one at a time in their order of arrival, and only if they fit.
- * Thread-safe.
+ * Reserves the native memory of model calls in the process's {@link Headroom}. Calls that are large
+ * even for one row, such as a text of 8,192 tokens, also run one at a time in their order of
+ * arrival. Thread-safe.
  */
 final class WorkingMemory {
-  /** Smaller calls are not guarded. A text of 512 tokens takes about 25 MiB. */
+  /** Calls with less attention need no turn. A text of 512 tokens takes about 25 MiB. */
   static final long LARGE_BYTES = 256L << 20;
+
+  /** The activations of one token: about ten vectors of BERT's 768 floats. */
+  private static final long BYTES_PER_TOKEN = 32 << 10;
+
+  /** Twelve heads have two floats each for each pair of tokens. */
+  private static final long BYTES_PER_TOKEN_PAIR = 96;
+
+  /** The first layers of a ResNet hold about this many bytes for each byte of an image. */
+  private static final int IMAGE_FACTOR = 16;
+
+  /** The first layers of wav2vec2 hold three tensors of 512 floats for every five samples. */
+  private static final int SOUND_FACTOR = 300;
+
+  /** Any other input is copied, and gives about two tensors of its size. */
+  private static final int OTHER_FACTOR = 3;
+
+  private static final int IMAGE_RANK = 4;
+
+  /** A smaller model has no layers that widen its input. */
+  private static final long MIN_LAYERED_BYTES = 4 << 10;
 
   /** How often a waiting call looks whether it is still wanted. */
   private static final long POLL_MILLIS = 50;
@@ -29,8 +50,6 @@ final class WorkingMemory {
   /** The thread whose turn it is, followed by those that wait, with their requests' signals. */
   private final Map<Thread, StopSignal> line = new LinkedHashMap<>();
 
-  private final LongSupplier freeBytes;
-  private final LongSupplier totalBytes;
   private final IntConsumer onWaiting;
 
   /** A model call. */
@@ -44,45 +63,65 @@ final class WorkingMemory {
    *
    * @param onWaiting gets the number of waiting threads after each change; must not block
    */
-  WorkingMemory(LongSupplier freeBytes, LongSupplier totalBytes, IntConsumer onWaiting) {
-    this.freeBytes = freeBytes;
-    this.totalBytes = totalBytes;
+  WorkingMemory(IntConsumer onWaiting) {
     this.onWaiting = onWaiting;
   }
 
   /**
-   * Runs a call that takes about that many bytes. Blocks.
+   * Estimates the memory of a call from its inputs.
    *
-   * @throws InferenceException {@code INVALID_ARGUMENT} if it can never fit, {@code OUT_OF_MEMORY}
-   *     if it does not fit now, {@code OVERLOADED} if too many calls wait
+   * @param attentionBytes the memory of attention if the model's task knows it, else 0
+   * @param modelBytes the size of the model's files
    */
-  <T> T run(long bytes, StopSignal stop, Call<T> call) throws InferenceException {
-    if (bytes < LARGE_BYTES) {
-      return call.run();
+  static long estimate(List<Tensor> inputs, long attentionBytes, long modelBytes) {
+    if (modelBytes < MIN_LAYERED_BYTES) {
+      return attentionBytes
+          + OTHER_FACTOR * inputs.stream().mapToLong(input -> input.data().remaining()).sum();
     }
-    long total = totalBytes.getAsLong();
-    if (bytes > total) {
-      throw new InferenceException(
-          Code.INVALID_ARGUMENT,
-          Detail.LONG_INPUT,
-          "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
-              .formatted(bytes >> 20, total >> 20),
-          null);
+    double bytes = attentionBytes;
+    for (Tensor input : inputs) {
+      List<Long> shape = input.shape();
+      double size = input.data().remaining();
+      if (input.name().equals("attention_mask") && shape.size() == 2) {
+        double pairs = attentionBytes == 0 ? shape.get(1) : 0;
+        bytes += (BYTES_PER_TOKEN + BYTES_PER_TOKEN_PAIR * pairs) * shape.get(0) * shape.get(1);
+      } else if (input.name().equals("input_values") && shape.size() == 2) {
+        bytes += SOUND_FACTOR * size;
+      } else if (shape.size() >= IMAGE_RANK && !input.name().startsWith("past")) {
+        bytes += IMAGE_FACTOR * size;
+      } else {
+        bytes += OTHER_FACTOR * size;
+      }
+    }
+    return (long) bytes;
+  }
+
+  /**
+   * Runs a call that takes about {@code bytes}, of which attention takes {@code attentionBytes}.
+   * Blocks.
+   *
+   * @throws InferenceException as {@link Headroom#reserve}, or {@code OVERLOADED} if too many calls
+   *     wait
+   */
+  <T> T run(long bytes, long attentionBytes, StopSignal stop, Call<T> call)
+      throws InferenceException {
+    if (attentionBytes < LARGE_BYTES) {
+      return runReserved(bytes, call);
     }
     try {
       awaitTurn(stop);
-      long free = freeBytes.getAsLong();
-      if (bytes > free) {
-        throw new InferenceException(
-            Code.OUT_OF_MEMORY,
-            Detail.LONG_INPUT,
-            "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
-                .formatted(bytes >> 20, Math.max(0, free >> 20)),
-            null);
-      }
-      return call.run();
+      return runReserved(bytes, call);
     } finally {
       leaveLine();
+    }
+  }
+
+  private static <T> T runReserved(long bytes, Call<T> call) throws InferenceException {
+    Headroom.current().reserve(0, bytes);
+    try {
+      return call.run();
+    } finally {
+      Headroom.current().release();
     }
   }
 

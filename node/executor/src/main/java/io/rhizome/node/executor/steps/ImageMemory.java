@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.Headroom;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.image.ImageException;
 import java.nio.ByteBuffer;
 import java.util.Deque;
@@ -51,6 +53,12 @@ public final class ImageMemory {
               .formatted(wanted, bytes));
     }
     free.acquireUninterruptibly(units(wanted));
+    try {
+      Headroom.current().reserve(wanted, 0);
+    } catch (InferenceException e) {
+      free.release(units(wanted));
+      throw ImageException.of(e);
+    }
     return new Lease(units(wanted));
   }
 
@@ -78,6 +86,7 @@ public final class ImageMemory {
 
     /** Shrinks the reservation to {@code bytes}. */
     void keep(long bytes) {
+      Headroom.current().release();
       int kept = Math.min(held, units(bytes));
       free.release(held - kept);
       held = kept;

@@ -135,7 +135,7 @@ class DeclaredStepsTest {
   void releasesImageMemoryOnEveryOutcome() throws Exception {
     Manifest manifest = manifest("FP32[-1,1,256,256]", "decode(gray) resize(256,256)", "");
     DeclaredSteps steps = DeclaredSteps.of(manifest, Path.of(""), new ImageMemory(700 << 10));
-    WorkingMemory memory = new WorkingMemory(() -> 0, () -> Long.MAX_VALUE, waiting -> {});
+    WorkingMemory memory = new WorkingMemory(waiting -> {});
     ResidentModel echo =
         new ResidentModel(manifest, steps, inputs -> rename(inputs), false, Device.CPU, memory);
     ResidentModel broken =

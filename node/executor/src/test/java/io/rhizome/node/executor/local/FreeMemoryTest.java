@@ -89,11 +89,30 @@ class FreeMemoryTest {
 
   @Test
   void refusesAModelThatDoesNotFitAndSaysByHowMuch() {
-    assertThatCode(() -> memory.requireFor(model(900 * MIB))).doesNotThrowAnyException();
-    assertThatThrownBy(() -> memory.requireFor(model(1000 * MIB)))
+    assertThatCode(() -> memory.requireFor(model(900 * MIB), 0)).doesNotThrowAnyException();
+    assertThatThrownBy(() -> memory.requireFor(model(1000 * MIB), 0))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("'large' takes about 1100 MiB")
         .hasMessageContaining("has 1024 MiB left");
+  }
+
+  @Test
+  void reservesTheHeapAndBuffersButAtMostAThirdOfTheCgroup() throws IOException {
+    assertThat(memory.reserveBytes(256 * MIB, 24 * MIB)).isEqualTo(360 * MIB);
+    assertThat(memory.reserveBytes(256 * MIB, 200 * MIB)).isEqualTo(184 * MIB);
+
+    write("proc/self/cgroup", "0::/\n");
+    write("cgroup/memory.max", 192 * MIB + "\n");
+    assertThat(memory.reserveBytes(256 * MIB, 24 * MIB)).isEqualTo(40 * MIB);
+    assertThat(memory.reserveBytes(256 * MIB, 100 * MIB)).isEqualTo(16 * MIB);
+  }
+
+  @Test
+  void aModelMustLeaveHalfOfTheReserveUnlessItIsTiny() {
+    assertThat(memory.lackingBytes(model(800 * MIB), 360 * MIB)).isEqualTo(36 * MIB);
+    assertThatThrownBy(() -> memory.requireFor(model(800 * MIB), 360 * MIB))
+        .hasMessageContaining("requests need 180 MiB");
+    assertThat(memory.lackingBytes(model(MIB), 4000 * MIB)).isNegative();
   }
 
   private static Manifest model(long bytes) {

@@ -16,6 +16,8 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Call;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.ExecutorConfig;
+import io.rhizome.node.executor.FakeGauge;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.JoinedOutputs;
@@ -192,8 +194,16 @@ class LargeRequestsTest {
     assertThat(calls).containsExactly(List.of(1L, 8_192L), List.of(1L, 3_003L));
   }
 
+  @AfterEach
+  void removeTheMemoryLimit() {
+    new Headroom(null).install();
+  }
+
   @Test
   void refusesATextWhoseAttentionDoesNotFitInMemory() throws Exception {
+    FakeGauge machine = new FakeGauge();
+    machine.freeMib = 8_192;
+    new Headroom(machine).install();
     copy("embedding");
     write("sentence_bert_config.json", "{\"max_seq_length\":8192}");
     write("config.json", "{\"architectures\":[\"BertModel\"],\"num_attention_heads\":10000}");
@@ -203,7 +213,7 @@ class LargeRequestsTest {
         infer(executor, request(id("m"), texts("text", List.of("cat ".repeat(9_000))))).failure();
 
     assertThat(failure.code()).isEqualTo(Code.INVALID_ARGUMENT);
-    assertThat(failure).hasMessageContaining("send a shorter one");
+    assertThat(failure).hasMessageContaining("cannot fit even alone");
     assertThat(calls).isEmpty();
   }
 
@@ -390,13 +400,12 @@ class LargeRequestsTest {
 
   @Test
   void aLargeCallWaitsForTheOneBeforeItUntilItIsUnwanted() throws Exception {
-    WorkingMemory memory =
-        new WorkingMemory(() -> Long.MAX_VALUE, () -> Long.MAX_VALUE, waiting -> {});
+    WorkingMemory memory = new WorkingMemory(waiting -> {});
     StopSignal raised = new StopSignal(() -> true);
     LongFunction<String> other =
         bytes -> {
           try {
-            return memory.run(bytes, raised, () -> "ran");
+            return memory.run(bytes, bytes, raised, () -> "ran");
           } catch (InferenceException e) {
             return e.code().name();
           }
@@ -404,6 +413,7 @@ class LargeRequestsTest {
 
     List<String> outcomes =
         memory.run(
+            WorkingMemory.LARGE_BYTES,
             WorkingMemory.LARGE_BYTES,
             StopSignal.never(),
             () ->

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
+import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -19,21 +22,30 @@ class WorkingMemoryTest {
   private static final long LARGE = WorkingMemory.LARGE_BYTES;
 
   private final BlockingQueue<Integer> waiting = new LinkedBlockingQueue<>();
-  private final WorkingMemory memory =
-      new WorkingMemory(() -> LARGE, () -> 2 * LARGE, waiting::add);
+  private final WorkingMemory memory = new WorkingMemory(waiting::add);
 
   private String run(long bytes, WorkingMemory.Call<String> call) {
     try {
-      return memory.run(bytes, StopSignal.never(), call);
+      return memory.run(bytes, bytes, StopSignal.never(), call);
     } catch (InferenceException e) {
       return e.code().name();
     }
   }
 
+  private static long estimateMib(String input, long attentionBytes, long modelBytes) {
+    TensorSpec spec = TensorSpec.parse(input);
+    List<Tensor> inputs = List.of(Tensors.zeros(spec, spec.shape()));
+    return WorkingMemory.estimate(inputs, attentionBytes, modelBytes) >> 20;
+  }
+
   @Test
-  void aCallThatCanNeverFitGetsAFinalError() {
-    assertThat(run(2 * LARGE, () -> "ran")).isEqualTo("OUT_OF_MEMORY");
-    assertThat(run(2 * LARGE + 1, () -> "ran")).isEqualTo("INVALID_ARGUMENT");
+  void estimatesACallByTheKindAndSizeOfItsInputs() {
+    assertThat(estimateMib("attention_mask:INT64[1,512]", 8 << 20, LARGE)).isEqualTo(16 + 8);
+    assertThat(estimateMib("attention_mask:INT64[2,512]", 0, LARGE)).isEqualTo(2 * (16 + 24));
+    assertThat(estimateMib("pixels:FP32[1,1,512,512]", 0, LARGE)).isEqualTo(16);
+    assertThat(estimateMib("input_values:FP32[1,262144]", 0, LARGE)).isEqualTo(300);
+    assertThat(estimateMib("rows:FP32[512,512]", 0, LARGE)).isEqualTo(3);
+    assertThat(estimateMib("pixels:FP32[1,1,512,512]", 0, 100)).as("no weights").isEqualTo(3);
   }
 
   @Test

@@ -90,7 +90,7 @@ final class TaskRun implements Reply, StreamHandle {
       ModelMetadataResponse model)
       throws MalformedException, RefusedException {
     byte[] body = inbound.message().body();
-    InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().holdBeside(body.length);
     try {
       RefusedException.reserveOrThrow(hold, (long) TaskRoute.MEMORY_PER_BYTE * body.length);
       ModelInferRequest.Builder request = ModelInferRequest.newBuilder();

@@ -6,6 +6,7 @@ import io.rhizome.node.core.models.store.ModelUse;
 import io.rhizome.node.core.models.support.BoundedWait;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.scheduler.storage.CacheEviction;
@@ -68,18 +69,36 @@ public final class ModelMemory {
   }
 
   /**
-   * Evicts idle models until the model fits. Returns normally if eviction cannot free enough memory
-   * in time: the executor rejects models that certainly do not fit.
+   * Evicts idle models until the model fits beside the reserve for requests, or if that is out of
+   * reach, until it fits at all. Returns normally if eviction cannot free enough memory in time:
+   * the executor rejects models that certainly do not fit.
    */
   void makeRoomFor(SignedManifest model, Device device) throws ModelException, IOException {
+    boolean inMainMemory = device.usesMainMemory(executor.gpus());
+    if (inMainMemory && !hasRoomFor(model, device) && !inventory.loaded().isEmpty()) {
+      Headroom.current().reclaim();
+    }
     long giveUpNanos = nanoClock.getAsLong() + IDLE_WAIT.toNanos();
-    while (!hasRoomFor(model, device)) {
-      Optional<List<Digest>> victims = plan(model, device, true);
+    evictUntil(() -> missing(model, device), model, device, giveUpNanos);
+    if (inMainMemory) {
+      evictUntil(
+          () -> executor.lackingMemory(inventory.configured(model), device),
+          model,
+          device,
+          giveUpNanos);
+    }
+  }
+
+  private void evictUntil(
+      LongSupplier missing, SignedManifest model, Device device, long giveUpNanos)
+      throws ModelException, IOException {
+    for (long bytes = missing.getAsLong(); bytes > 0; bytes = missing.getAsLong()) {
+      Optional<List<Digest>> victims = plan(bytes, device, true);
       if (victims.isPresent()) {
         for (Digest id : victims.get()) {
           evict(inventory.get(id).orElseThrow());
         }
-      } else if (plan(model, device, false).isEmpty() || nanoClock.getAsLong() - giveUpNanos > 0) {
+      } else if (plan(bytes, device, false).isEmpty() || nanoClock.getAsLong() - giveUpNanos > 0) {
         return;
       } else {
         BoundedWait.sleep(POLL_INTERVAL, "loading " + model);
@@ -101,7 +120,8 @@ public final class ModelMemory {
     List<SignedManifest> leaving =
         yielding(model, claim).filter(loaded -> competes(loaded, device)).toList();
     if (!device.partlyOnCpu()) {
-      List<Digest> enough = plan(model, device, leaving.stream()).orElse(List.of());
+      List<Digest> enough =
+          plan(missing(model, device), device, leaving.stream()).orElse(List.of());
       leaving = leaving.stream().filter(loaded -> enough.contains(loaded.id())).toList();
     }
     for (SignedManifest loaded : leaving) {
@@ -178,21 +198,20 @@ public final class ModelMemory {
     return needed(model, device) - executor.freeMemory(device);
   }
 
-  private Optional<List<Digest>> plan(SignedManifest model, Device device, boolean idleOnly) {
+  private Optional<List<Digest>> plan(long bytes, Device device, boolean idleOnly) {
     return plan(
-        model,
+        bytes,
         device,
         inventory.loaded().stream()
             .filter(loaded -> inventory.rules(loaded).evictable() && competes(loaded, device))
             .filter(loaded -> !idleOnly || inventory.use(loaded.id()).isIdle()));
   }
 
-  private Optional<List<Digest>> plan(
-      SignedManifest model, Device device, Stream<SignedManifest> evictable) {
+  private Optional<List<Digest>> plan(long bytes, Device device, Stream<SignedManifest> evictable) {
     long now = nanoClock.getAsLong();
     List<CacheEviction.Idle<Digest>> candidates =
         evictable.map(loaded -> candidate(loaded, device, now)).toList();
-    return CacheEviction.plan(missing(model, device), 0, candidates, now);
+    return CacheEviction.plan(bytes, 0, candidates, now);
   }
 
   private CacheEviction.Idle<Digest> candidate(

@@ -63,10 +63,13 @@ public record ServingError(
     return Reasons.format(code, reasons);
   }
 
-  /** Creates the error of a node whose memory for requests is taken. */
+  /** Creates the error of a node whose memory for requests is taken, or too small. */
   public static ServingError memoryFull(InFlightBytes.Hold refused) {
-    return new ServingError(ErrorCode.OVERLOADED, refused.refusal())
-        .because(Set.of(Reason.MEMORY_FULL));
+    return refused.canNeverFit()
+        ? new ServingError(ErrorCode.TOO_LARGE, refused.refusal())
+            .because(Set.of(Reason.INPUT_TOO_LONG))
+        : new ServingError(ErrorCode.OVERLOADED, refused.refusal())
+            .because(Set.of(Reason.MEMORY_FULL));
   }
 
   /** Converts the failure of a model's run. */
