@@ -81,7 +81,7 @@ public record Decision(Key key, long era, long step, String value) {
 
   /** Returns a hash that is the same on all nodes. */
   long fingerprint() {
-    return Long.parseUnsignedLong(Digest.of(toMessage().toByteArray()).toString(), 0, 16, 16);
+    return Long.parseUnsignedLong(Digest.sha256(toMessage().toByteArray()).toString(), 0, 16, 16);
   }
 
   DecisionEntry toMessage() {
