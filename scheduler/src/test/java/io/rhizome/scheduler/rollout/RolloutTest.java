@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.rhizome.scheduler.rollout.RolloutMesh.Machine;
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,6 +41,19 @@ final class RolloutTest {
     mesh.run(20);
     assertThat(mesh.at("c")).allMatch(node -> node.canaryRequests == 0);
     mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void aPromotedSiteStaysOnTheNewVersionWhenItsCopiesAreLost() {
+    mesh.settle("abc", COMPLETED, 2);
+    RolloutView.Host host = new RolloutView.Host(first.id, "a", "a", Set.of(1L), Set.of(1L));
+    RolloutView view = new RolloutView(host, List.of(host), 9, Set.of(1L));
+
+    var unused =
+        first.rollout.onRound(
+            Long.MAX_VALUE / 2, view, VersionSample.EMPTY, VersionSample.EMPTY, Agreement.EMPTY);
+
+    assertThat(first.rollout.split().pick(Set.of(1L), mesh.random)).isEqualTo(2);
   }
 
   @RepeatedTest(SEEDS)

@@ -68,6 +68,9 @@ final class ModelShowCommand implements Callable<Integer> {
 
   private static void print(ShowModelResponse shown, Manifest manifest, PrintWriter out) {
     out.println("model     " + manifest.name() + " version " + manifest.version());
+    if (shown.getCurrentVersion() != 0) {
+      out.println("current   version " + shown.getCurrentVersion());
+    }
     out.println("manifest  " + shown.getManifestId());
     out.println("signer    " + signer(shown));
     out.println("engine    " + manifest.engine());

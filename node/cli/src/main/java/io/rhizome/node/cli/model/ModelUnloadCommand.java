@@ -17,7 +17,12 @@ final class ModelUnloadCommand extends ModelVersionsCommand {
   @Override
   int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
     return node.adminWithProof(operator)
-        .unloadModel(UnloadModelRequest.newBuilder().setName(model).setVersion(version).build())
+        .unloadModel(
+            UnloadModelRequest.newBuilder()
+                .setName(model)
+                .setVersion(version)
+                .setEverywhere(everywhere)
+                .build())
         .getUnloaded();
   }
 }

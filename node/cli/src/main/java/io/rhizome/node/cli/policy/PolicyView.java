@@ -33,7 +33,9 @@ import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.GetPolicyResponse;
 import io.rhizome.v1.ListBacklogsRequest;
+import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
@@ -213,6 +215,19 @@ public final class PolicyView implements AutoCloseable {
   /** Returns {@link #nodes} in the form that documents are checked against. */
   public List<FleetNode> fleet() {
     return nodes().stream().map(FleetNode::of).toList();
+  }
+
+  /** Returns the version that a model's own name stands for; 0 if the node does not tell. */
+  public long currentVersion(String model) {
+    return client
+        .admin()
+        .listModels(ListModelsRequest.getDefaultInstance())
+        .getModelsList()
+        .stream()
+        .filter(each -> each.getName().equals(model) && each.getCurrent())
+        .mapToLong(ModelInfo::getVersion)
+        .findFirst()
+        .orElse(0);
   }
 
   /** Returns the state of all rollouts, as the node knows it. */

@@ -97,6 +97,6 @@ final class RolloutStartCommand extends RolloutStepCommand {
           .put("maxDisagreement", maxDisagreement)
           .removeNulls();
     }
-    return edits.start(fields, view.fleet());
+    return edits.start(fields, view.fleet(), view.currentVersion(model));
   }
 }

@@ -28,6 +28,9 @@ public enum ProblemKind {
   VERSION_CONFLICT(
       Severity.WARNING,
       "two different models have the same name and version, or engines have different weights under one name; only a notice for [MLX beside GGUF](ollama.md#a-mac-beside-a-pc)"),
+  VERSION_BEHIND(
+      Severity.WARNING,
+      "a site answers with an old [version](models.md#upgrades) of a model, because it lacks the one that the mesh has switched to"),
   OLLAMA_UNREADABLE(
       Severity.WARNING,
       "a peer asked for a model of the node's Ollama, whose [files](ollama.md#ollama-under-its-own-account) the node cannot read"),

@@ -58,8 +58,9 @@ public final class RolloutEdits {
    * @param fields replaces fields of the spec; a null removes one. Without {@code from}, the old
    *     version is the current one. Without {@code to}, the new version is the newest that no
    *     rollout has tried, or else the next to be pushed.
+   * @param named the version that the name stands for; 0 if the node does not tell
    */
-  public ResourceDocument start(ObjectNode fields, List<FleetNode> nodes) {
+  public ResourceDocument start(ObjectNode fields, List<FleetNode> nodes, long named) {
     if (stored != null && isIn(Phase.RUNNING)) {
       throw new InputException(
           "the rollout of '%s' from version %d to %d is running; end it first with: rhizome rollout complete|revert %s"
@@ -79,7 +80,7 @@ public final class RolloutEdits {
                       .map("; did you mean '%s'?"::formatted)
                       .orElse("; push its first version")));
     }
-    long current = currentVersion(models);
+    long current = currentVersion(models, named);
     long tried = Math.max(current, stored == null ? 0 : stored.to());
     long to = fields.path("to").asLong(versions.last() > tried ? versions.last() : tried + 1);
     // A version that was pushed before its rollout is current already.
@@ -118,9 +119,12 @@ public final class RolloutEdits {
     }
   }
 
-  private long currentVersion(FleetModels models) {
+  private long currentVersion(FleetModels models, long named) {
     if (stored != null) {
       return isIn(Phase.COMPLETED) ? stored.to() : stored.from();
+    }
+    if (named != 0) {
+      return named;
     }
     SortedMap<Long, List<NodeId>> holders = new TreeMap<>();
     for (FleetModels.Copy copy : models.copiesOf(model)) {

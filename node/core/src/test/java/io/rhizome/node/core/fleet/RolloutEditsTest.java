@@ -36,22 +36,30 @@ final class RolloutEditsTest {
 
   @Test
   void startsFromTheCurrentVersionToTheNextUntriedOne() {
-    assertSpec(edits("", "", 0).start(fields, TestFleet.NODES), "from: 1, to: 2, compare: {}");
+    assertSpec(edits("", "", 0).start(fields, TestFleet.NODES, 0), "from: 1, to: 2, compare: {}");
     assertSpec(
-        edits("", "", 0).start(fields, TestFleet.NODES.subList(0, 1)),
+        edits("", "", 0).start(fields, TestFleet.NODES.subList(0, 1), 0),
         "from: 1, to: 2, compare: {}");
     assertSpec(
-        edits(STORED, "COMPLETED", 0).start(fields, TestFleet.NODES),
+        edits(STORED, "COMPLETED", 0).start(fields, TestFleet.NODES, 0),
         "from: 2, to: 3, percent: 5, compare: {}");
     assertSpec(
-        edits(STORED, "REVERTED", 0).start(fields, TestFleet.NODES),
+        edits(STORED, "REVERTED", 0).start(fields, TestFleet.NODES, 0),
         "from: 1, to: 3, percent: 5, compare: {}");
+  }
+
+  @Test
+  void startsFromTheVersionThatTheNameHasWhateverItsCopies() {
+    assertSpec(
+        edits("", "", 0).start(fields.put("to", 9), TestFleet.NODES, 7),
+        "to: 9, from: 7, compare: {}");
   }
 
   @Test
   void retriesARevertedVersionAsAnotherAttempt() {
     assertSpec(
-        edits(STORED, "REVERTED", 0).start(fields.put("to", 2).putNull("compare"), TestFleet.NODES),
+        edits(STORED, "REVERTED", 0)
+            .start(fields.put("to", 2).putNull("compare"), TestFleet.NODES, 0),
         "from: 1, to: 2, percent: 5, attempt: 2");
   }
 
@@ -65,13 +73,13 @@ final class RolloutEditsTest {
 
   @Test
   void refusesStepsThatAreNotPossible() {
-    assertThatThrownBy(() -> edits(STORED, "RUNNING", 0).start(fields, TestFleet.NODES))
+    assertThatThrownBy(() -> edits(STORED, "RUNNING", 0).start(fields, TestFleet.NODES, 0))
         .hasMessageContaining("is running");
     assertThatThrownBy(() -> edits(STORED, "RUNNING", 0).approve()).hasMessageContaining("no wave");
     assertThatThrownBy(() -> edits("", "", 0).revert()).hasMessageContaining("has no rollout");
-    assertThatThrownBy(() -> edits("", "", 0).start(fields, List.of()))
+    assertThatThrownBy(() -> edits("", "", 0).start(fields, List.of(), 0))
         .hasMessageContaining("no node has a model 'm'");
-    assertThatThrownBy(() -> edits("", "", 0).start(fields.put("percent", 100), TestFleet.NODES))
+    assertThatThrownBy(() -> edits("", "", 0).start(fields.put("percent", 100), TestFleet.NODES, 0))
         .hasMessageContaining("spec.percent");
   }
 }

@@ -274,7 +274,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   }
 
   private void listKnownModels(StreamObserver<ListModelsResponse> observer) {
-    observer.onNext(ownNames.addTo(MeshListings.models(members)));
+    observer.onNext(ownNames.addTo(MeshListings.models(members, named.names())));
     observer.onCompleted();
   }
 
@@ -324,7 +324,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     ModelResponses.answer(
         isOfOllama(request.getName(), request.getVersion())
             ? ollama.unload(request.getName())
-            : named.unload(request.getName(), request.getVersion()),
+            : request.getEverywhere()
+                ? named.unloadEverywhere(request.getName(), request.getVersion())
+                : named.unload(request.getName(), request.getVersion()),
         count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
         observer);
   }
@@ -352,7 +354,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     ShowModelResponse shown;
     try {
       SignedManifest manifest = named.find(request.getName(), request.getVersion());
-      shown = StoreReports.shown(manifest, models);
+      shown =
+          StoreReports.shown(manifest, models).toBuilder()
+              .setCurrentVersion(named.names().current(request.getName(), 0).version())
+              .build();
     } catch (ModelException e) {
       observer.onError(ModelResponses.toStatus(e));
       return;

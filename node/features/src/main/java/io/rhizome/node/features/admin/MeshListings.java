@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Presence;
@@ -16,6 +17,7 @@ import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.paths.PeerPaths;
 import io.rhizome.node.request.serving.NodeLoad;
 import io.rhizome.node.request.serving.forward.GpuMessages;
+import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.scheduler.Load;
 import io.rhizome.v1.ListModelsResponse;
 import io.rhizome.v1.ModelInfo;
@@ -105,7 +107,7 @@ final class MeshListings {
   }
 
   /** Lists each model version with its holders. */
-  static ListModelsResponse models(KnownMembers members) {
+  static ListModelsResponse models(KnownMembers members, ModelNames names) {
     SortedMap<Residency, ModelInfo.Builder> found =
         new TreeMap<>(
             Comparator.comparing(Residency::model)
@@ -124,7 +126,18 @@ final class MeshListings {
       }
     }
     ListModelsResponse.Builder response = ListModelsResponse.newBuilder();
-    found.values().forEach(response::addModels);
+    found.forEach(
+        (held, row) -> {
+          if (!EngineResidency.isEngineModel(held)) {
+            String model = held.model();
+            ModelNames.Target current = names.current(model, 0);
+            row.setCurrent(current.model().equals(model) && current.version() == held.version());
+            if (names.versions().waiting(model) == held.version() && !names.isSetByPolicy(model)) {
+              row.setNeededCopies((int) (names.versions().replacedCopies(model) / 2 + 1));
+            }
+          }
+          response.addModels(row);
+        });
     return response.build();
   }
 

@@ -113,6 +113,7 @@ final class MeshMarket implements Market {
               node.serving().view(request),
               node.membership().get().members().keySet(),
               request,
+              node.names().current(spec.model(), 0).version(),
               at -> rights.objectionToSite(at, spec));
         });
   }

@@ -46,15 +46,18 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
   /**
    * Surveys the given members. One without a site counts only if it is this node.
    *
+   * @param named the version that the model's name stands for; 0 if none is decided
    * @param toStore gives the reason why a site may not store the job
    */
   static SiteSurvey of(
       ClusterView view,
       Collection<NodeId> members,
       Request request,
+      long named,
       Function<String, Optional<String>> toStore) {
     Holders holders = view.holders(request.model());
-    long current = holders.versions().isEmpty() ? 0 : holders.available(holders.versions()).get(0);
+    long current =
+        named != 0 || holders.isEmpty() ? named : holders.available(holders.versions()).get(0);
     long version = request.version() == 0 ? current : request.version();
     // A node reloads an evicted version only if no other has it loaded.
     List<NodeId> serving =

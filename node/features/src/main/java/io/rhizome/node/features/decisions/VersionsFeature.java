@@ -174,7 +174,7 @@ public final class VersionsFeature implements Feature {
 
   private Problem problem(String model) {
     long version = versions.decided(model);
-    return ProblemKind.VERSION_CONFLICT.of(
+    return ProblemKind.VERSION_BEHIND.of(
         model,
         node.advertisement().labels().getOrDefault("site", ""),
         "this site answers with version %d of %s, because it lacks version %d"

@@ -11,6 +11,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.request.api.json.PolicyJson;
 import io.rhizome.node.request.api.json.RequestFields;
 import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
 import io.rhizome.v1.ListRolloutsResponse;
@@ -29,13 +30,16 @@ public final class RolloutEndpoints {
   private final Supplier<CompletableFuture<ListRolloutsResponse>> status;
   private final Supplier<PolicySnapshot> policy;
   private final Supplier<List<FleetNode>> nodes;
+  private final ModelNames names;
 
   public RolloutEndpoints(
       RestRoutes routes,
       Supplier<String> mesh,
       Supplier<CompletableFuture<ListRolloutsResponse>> status,
       Supplier<PolicySnapshot> policy,
-      Supplier<List<FleetNode>> nodes) {
+      Supplier<List<FleetNode>> nodes,
+      ModelNames names) {
+    this.names = names;
     this.routes = routes;
     this.mesh = mesh;
     this.status = status;
@@ -67,11 +71,13 @@ public final class RolloutEndpoints {
     }
     PolicySnapshot snapshot = policy.get();
     List<FleetNode> fleet = nodes.get();
-    RolloutEdits edits =
-        new RolloutEdits(fields.requiredText("model"), snapshot, rollouts.getRolloutsList());
+    String model = fields.requiredText("model");
+    RolloutEdits edits = new RolloutEdits(model, snapshot, rollouts.getRolloutsList());
     ResourceDocument document =
         switch (action) {
-          case "start" -> edits.start(request.withObjectProperty("spec"), fleet);
+          case "start" ->
+              edits.start(
+                  request.withObjectProperty("spec"), fleet, names.current(model, 0).version());
           case "approve" -> edits.approve();
           case "complete" -> edits.complete();
           case "revert" -> edits.revert();

@@ -66,7 +66,8 @@ public final class RolloutFeature implements Feature {
             () -> node.enrolled().current().mesh().orElse(""),
             driver::status,
             node.policy()::snapshot,
-            () -> FleetNode.all(node.members()))
+            () -> FleetNode.all(node.members()),
+            node.names())
         .add();
   }
 

@@ -32,6 +32,10 @@ public final class NamedModels {
     this.names = names;
   }
 
+  public ModelNames names() {
+    return names;
+  }
+
   /** {@linkplain Models#load Loads} each version that the name stands for; ends with the last. */
   public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {

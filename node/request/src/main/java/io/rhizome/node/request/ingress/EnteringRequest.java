@@ -22,7 +22,6 @@ import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.names.OtherVersions;
 import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -243,14 +242,9 @@ final class EnteringRequest {
     return serverVersion;
   }
 
-  /** Moves the request to another version of its model. */
-  void retarget(Target other) {
-    target = other;
-  }
-
-  /** Returns the fallback versions, and begins the request's part in a rollout's trial. */
-  OtherVersions others() {
-    return names().others(name.model(), name.version(), target);
+  /** Begins the request's part in a rollout's trial. One that names its version takes none. */
+  TrialRequest beginTrial() {
+    return name.version() == 0 ? names().beginTrial(target) : TrialRequest.NONE;
   }
 
   private ModelNames names() {
@@ -271,8 +265,9 @@ final class EnteringRequest {
 
   InboundRequest inbound(byte[] message, @Nullable AttachedFrame frame) {
     int bytes = message.length + (frame == null ? 0 : frame.linkBytes());
+    TrialRequest trial = beginTrial();
     return new InboundRequest(
-        message, request(bytes), deadlineNanos(), timers, trace(), others(), frame);
+        message, request(bytes), deadlineNanos(), timers, trace(), () -> trial, frame);
   }
 
   InboundStream inbound(EngineRequest message, long deadlineNanos) {

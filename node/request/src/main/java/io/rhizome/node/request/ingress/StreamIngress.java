@@ -82,7 +82,7 @@ final class StreamIngress {
     parsed =
         new Parsed(
             inbound,
-            request.others().trial(),
+            request.beginTrial(),
             takesTensors ? TaskRoute.of(message, request.target().model()) : null);
     if (takesTensors) {
       steps.await(parts.served().metadata(request.target()), found -> metadata = found);

@@ -28,11 +28,6 @@ public interface TensorBody extends IngressBody {
     return this;
   }
 
-  /** Returns whether a version can take the body. If not, another served version is preferred. */
-  default boolean fits(ModelMetadataResponse model) {
-    return true;
-  }
-
   /**
    * Parses the body, and returns the encoded message for the resolved model.
    *

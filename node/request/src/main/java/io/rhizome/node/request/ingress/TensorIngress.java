@@ -18,7 +18,6 @@ import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.Reply;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +108,9 @@ final class TensorIngress {
           server.describeRecently(target, request.caller()), found -> metadata = found.metadata());
     } else if (body.needsMetadata()) {
       steps.await(
-          pipeline == null ? fittingMetadata() : parts.served().metadata(target.model(), ""),
+          pipeline == null
+              ? parts.served().metadata(target)
+              : parts.served().metadata(target.model(), ""),
           found -> metadata = found);
     }
   }
@@ -123,37 +124,6 @@ final class TensorIngress {
               : parts.served().parameters(target.model(), ""),
           found -> parameters = found);
     }
-  }
-
-  /** Finds the metadata of the request's version, or moves it to a version that fits the body. */
-  private CompletableFuture<ModelMetadataResponse> fittingMetadata() {
-    return parts
-        .served()
-        .metadata(request.target())
-        .thenCompose(
-            model ->
-                body.fits(model)
-                    ? CompletableFuture.completedFuture(model)
-                    : firstFitting(request.others().list().iterator(), model));
-  }
-
-  private CompletableFuture<ModelMetadataResponse> firstFitting(
-      Iterator<Long> versions, ModelMetadataResponse otherwise) {
-    if (!versions.hasNext()) {
-      return CompletableFuture.completedFuture(otherwise);
-    }
-    Target other = new Target(request.target().model(), versions.next(), request.target().alias());
-    return parts
-        .served()
-        .metadata(other)
-        .thenCompose(
-            model -> {
-              if (!body.fits(model)) {
-                return firstFitting(versions, otherwise);
-              }
-              request.retarget(other);
-              return CompletableFuture.completedFuture(model);
-            });
   }
 
   private void encode() throws MalformedException, RefusedException {
@@ -227,7 +197,7 @@ final class TensorIngress {
   private void sendToServer() throws MalformedException, RefusedException {
     Target target = request.target();
     CollectedAnswer answer = collectAnswer();
-    TrialRequest trial = request.others().trial();
+    TrialRequest trial = request.beginTrial();
     long version = request.serverVersion();
     Target answering = version == 0 ? target : new Target(target.model(), version, target.alias());
     InboundStream inbound =
@@ -243,7 +213,7 @@ final class TensorIngress {
   private void sendAsPrompt() throws MalformedException, RefusedException, AccessException {
     Target target = request.target();
     CollectedAnswer answer = collectAnswer();
-    TrialRequest trial = request.others().trial();
+    TrialRequest trial = request.beginTrial();
     parts.access().requireTokens(request.caller().tenant());
     TextGeneration.Prompt prompt = readPrompt(target);
     GenerationRun run = new GenerationRun(prompt.generation(), target, trial, earlyParts, answer);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyStore;
@@ -28,6 +29,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -115,14 +117,34 @@ final class ModelNamesTest {
   }
 
   @Test
-  void aTrialCountsOnlyTheFirstOutcomeOfUnversionedRequests() {
+  void aTrialCountsOnlyTheFirstOutcomeOfARequest() {
     List<String> outcomes = steer(50);
-    TrialRequest trial = names.others("digits", 0, new Target("digits", 2)).trial();
+    TrialRequest trial = names.beginTrial(new Target("digits", 2));
     trial.end(false);
     trial.end(true);
-    names.others("digits", 2, new Target("digits", 2)).trial().end(false);
 
     assertThat(outcomes).containsExactly("2 false");
+  }
+
+  @Test
+  void aNameKeepsItsDecidedVersionWhateverCopiesAreInReach() {
+    NameVersions versions = NameVersions.none();
+    names.decideBy(versions, () -> CompletableFuture.completedFuture(null));
+    versions.onPushed("digits", 2);
+    put("prod", "{\"model\":\"digits\",\"versions\":[1,2]}");
+    holders = new Holders(nodes(1L));
+
+    assertThat(versions("digits")).containsOnly(2L);
+    assertThat(versions("prod")).containsOnly(2L);
+    assertThat(names.described("digits", 0)).isEqualTo(new Target("digits", 2));
+  }
+
+  @Test
+  void aRolloutOutsideItsTrialGivesNoRequestToAnotherVersion() {
+    steer(0);
+    holders = new Holders(nodes(2L, 3L));
+
+    assertThat(versions("digits")).containsOnly(1L);
   }
 
   @Test

@@ -315,7 +315,8 @@ final class RestFixture implements AutoCloseable {
                                   CompletableFuture.completedFuture(
                                       ListRolloutsResponse.getDefaultInstance()),
                               policy.store()::snapshot,
-                              List::of)
+                              List::of,
+                              names)
                           .add()),
               () -> ready,
               () -> METRICS,

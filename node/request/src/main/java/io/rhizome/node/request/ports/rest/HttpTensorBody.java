@@ -97,11 +97,6 @@ final class HttpTensorBody implements TensorBody {
   }
 
   @Override
-  public boolean fits(ModelMetadataResponse model) {
-    return format != Format.MEDIA || MediaBody.fits(model);
-  }
-
-  @Override
   public byte[] encode(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException {
     InferBody read =

@@ -79,7 +79,7 @@ final class MediaBody {
   }
 
   /** Returns whether that model takes an image or a recording. */
-  static boolean fits(ModelMetadataResponse declared) {
+  private static boolean fits(ModelMetadataResponse declared) {
     ModelMetadataResponse model = FileInputs.assumeIfUndeclared(declared);
     return model.getInputsCount() == 1
         && model.getInputs(0).getDatatype().equals(Datatype.BYTES.name());

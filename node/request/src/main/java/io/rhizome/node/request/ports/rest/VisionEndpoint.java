@@ -159,11 +159,6 @@ final class VisionEndpoint implements HttpService {
     }
 
     @Override
-    public boolean fits(ModelMetadataResponse model) {
-      return MediaBody.fits(model);
-    }
-
-    @Override
     public byte[] encode(Target target, ModelMetadataResponse model)
         throws MalformedException, RefusedException {
       if (file == null) {

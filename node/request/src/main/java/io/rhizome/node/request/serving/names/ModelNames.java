@@ -288,12 +288,6 @@ public final class ModelNames {
     return new Target(name.model(), version, asked.equals(name.model()) ? "" : asked);
   }
 
-  /** Begins to measure a request. One that names its version takes no part in a trial. */
-  public OtherVersions others(String model, long version, Target first) {
-    TrialRequest trial = version == 0 ? beginTrial(first) : TrialRequest.NONE;
-    return () -> trial;
-  }
-
   /**
    * Returns the version whose metadata clients see, even if traffic is split among several. The
    * version is 0 only if none is served.

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.decisions;
+
+import static io.rhizome.node.core.decisions.SimulatedMesh.MODEL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.mesh.v1.ExchangeDecisionsRequest;
+import io.rhizome.node.core.decisions.Copies.Use;
+import io.rhizome.node.core.decisions.NameVersions.Reach;
+import io.rhizome.node.core.decisions.SimulatedMesh.Machine;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.store.state.StateDirectory;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NameVersionsTest {
+  private final SimulatedMesh mesh = new SimulatedMesh("office", "office", "office", "ship");
+  private final Machine first = mesh.at(0);
+  private final Machine second = mesh.at(1);
+  private final Machine third = mesh.at(2);
+  private final Machine ship = mesh.at(3);
+
+  private void assertAllUse(long version) {
+    mesh.settle();
+    assertThat(mesh.used()).containsOnly(version);
+  }
+
+  private void pushTwoVersions() {
+    first.push(1);
+    assertAllUse(1);
+    second.push(2);
+    assertAllUse(2);
+  }
+
+  private void serveOnThreeAndPush() {
+    first.push(1);
+    second.load(1);
+    third.load(1);
+    mesh.settle();
+    first.push(2);
+    assertAllUse(1);
+  }
+
+  @Test
+  void neitherMoreCopiesOfTheOldVersionNorACrashMoveANameBack() {
+    pushTwoVersions();
+    third.load(1);
+    ship.load(1);
+    second.up = false;
+    first.start();
+    mesh.add("office");
+    mesh.add("ship-2");
+
+    assertAllUse(2);
+  }
+
+  @Test
+  void aPushWaitsForCopiesAndTheLossOfOldOnesDoesNotEndItsWait() {
+    serveOnThreeAndPush();
+    second.up = false;
+    third.up = false;
+    assertAllUse(1);
+
+    ship.load(2);
+    assertAllUse(2);
+    ship.up = false;
+    assertAllUse(2);
+  }
+
+  @Test
+  void unloadsOfTheOldVersionShortenTheWaitOfAPush() {
+    serveOnThreeAndPush();
+    second.unload(1, Reach.THIS_NODE);
+    third.unload(1, Reach.THIS_NODE);
+    second.gossip();
+
+    assertAllUse(2);
+  }
+
+  @Test
+  void theUnloadOfTheLastCopyStepsBackAndALaterLoadDoesNotUndoThat() {
+    pushTwoVersions();
+    second.unload(2, Reach.THIS_NODE);
+    assertAllUse(1);
+
+    second.load(2);
+    assertAllUse(1);
+    second.push(2);
+    assertAllUse(2);
+  }
+
+  @Test
+  void anAbsentCopyKeepsAVersionInServiceUnlessTheUnloadGoesToAllNodes() {
+    pushTwoVersions();
+    third.load(2);
+    mesh.settle();
+    third.up = false;
+    mesh.settle();
+
+    second.unload(2, Reach.THIS_NODE);
+    assertAllUse(2);
+    first.unload(2, Reach.ALL_NODES);
+    assertAllUse(1);
+    third.start();
+    assertAllUse(1);
+  }
+
+  @Test
+  void aRemovedNameCanBeginAgainAtVersionOne() {
+    pushTwoVersions();
+    for (Machine machine : mesh.machines) {
+      machine.versions.onUnloading(MODEL, 0, Reach.ALL_NODES);
+      machine.remove();
+    }
+    mesh.settle();
+
+    mesh.add("ship-2").push(1);
+    third.push(1);
+    assertAllUse(1);
+  }
+
+  @Test
+  void aShipGoesOnWithItsOwnCopyUntilItHasTheNewVersion() {
+    ship.push(1);
+    assertAllUse(1);
+    first.push(2);
+    mesh.settle();
+    assertThat(mesh.used()).containsExactly(2L, 2L, 2L, 1L);
+    assertThat(ship.versions.isSiteBehind(MODEL)).isTrue();
+
+    ship.partition = 1;
+    ship.start();
+    mesh.settle();
+    assertThat(ship.used()).isEqualTo(1);
+    ship.push(2);
+    assertAllUse(2);
+  }
+
+  @Test
+  void aSwitchAtOnceWaitsNeitherForCopiesNorForSites() {
+    serveOnThreeAndPush();
+    ship.load(1);
+    first.versions.switchAtOnce(MODEL, 2);
+
+    assertAllUse(2);
+  }
+
+  @Test
+  void aNodeThatHearsOfASwitchWaitsUntilItSeesTheHolder() {
+    first.push(1);
+    mesh.settle();
+    second.push(2);
+    second.exchange(() -> true);
+    assertThat(third.versions.decided(MODEL)).isEqualTo(2);
+    assertThat(third.used()).isEqualTo(1);
+
+    third.gossip();
+    assertThat(third.used()).isEqualTo(2);
+  }
+
+  @Test
+  void dataWithoutDecisionsKeepsTheVersionThatWasCurrent() {
+    first.set(1, Use.ACTIVE);
+    second.set(2, Use.ACTIVE);
+    third.set(2, Use.ACTIVE);
+    third.set(3, Use.ACTIVE);
+    third.set(4, Use.STORED);
+    assertAllUse(2);
+
+    first.set(4, Use.ACTIVE);
+    second.set(4, Use.ACTIVE);
+    assertAllUse(2);
+    first.load(3);
+    assertAllUse(3);
+  }
+
+  @Test
+  void aRevertOutlastsItsRolloutAndAnAliasFollowsIt() {
+    pushTwoVersions();
+    assertThat(first.versions.among(MODEL, first.used(), List.of(1L, 2L))).isEqualTo(2);
+    first.versions.onVerdict(MODEL, 1, 2);
+
+    assertAllUse(1);
+    assertThat(first.versions.among(MODEL, first.used(), List.of(1L, 2L))).isEqualTo(1);
+  }
+
+  @Test
+  void aShipHearsNothingOfTheNamesOfOtherShips() {
+    pushTwoVersions();
+    long before = ship.receivedBytes;
+    for (int i = 0; i < 1_200; i++) {
+      first.register.decide(Decision.Kind.WEIGHTS, "of-ship-" + i + "/vectors", "w");
+    }
+    mesh.settle();
+    assertThat(ship.receivedBytes).isEqualTo(before);
+
+    ship.start();
+    Machine newcomer = mesh.add("office");
+    mesh.settle();
+    assertThat(ship.register.size()).isLessThan(4);
+    assertThat(newcomer.register.all()).isEqualTo(first.register.all());
+  }
+
+  @Test
+  void aNodeDecidesNothingBeyondItsRights() {
+    pushTwoVersions();
+    mesh.rights.put(third.id, new NodeRights(NodeRights.Vote.NO, List.of(), List.of("other")));
+
+    send(third, new VersionEntry(9, 1, 1, VersionEntry.Mark.PLAIN, 0));
+    assertThat(first.versions.decided(MODEL)).isEqualTo(2);
+  }
+
+  @Test
+  void anOperatorCanReplaceAnyDecisionOfAStolenNode() {
+    pushTwoVersions();
+    send(third, new VersionEntry(Long.MAX_VALUE, 1, 1, VersionEntry.Mark.PLAIN, 0));
+    send(third, new VersionEntry(Long.MAX_VALUE, Long.MAX_VALUE, 1, VersionEntry.Mark.PLAIN, 0));
+    assertAllUse(1);
+
+    second.push(2);
+    assertAllUse(2);
+  }
+
+  private void send(Machine sender, VersionEntry entry) {
+    var unused =
+        first.exchange.answer(
+            sender.id,
+            ExchangeDecisionsRequest.newBuilder()
+                .addEntries(entry.as(Decision.Kind.VERSION, MODEL).toMessage())
+                .build());
+  }
+
+  @Test
+  void decisionsOutlastARestart(@TempDir Path directory) {
+    Decisions before = new Decisions(StateDirectory.open(directory), Runnable::run);
+    before.register().decide(Decision.Kind.WEIGHTS, MODEL, "a");
+    before.register().decide(Decision.Kind.WEIGHTS, MODEL, "b");
+    assertThat(before.saved()).isCompleted();
+
+    assertThat(new Decisions(StateDirectory.open(directory), Runnable::run).register().all())
+        .containsExactly(new Decision(new Decision.Key(Decision.Kind.WEIGHTS, MODEL), 0, 2, "b"));
+  }
+}
