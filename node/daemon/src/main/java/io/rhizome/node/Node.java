@@ -177,7 +177,9 @@ public final class Node implements AutoCloseable {
         shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown, runtime, process.log());
-    revocation = new RevocationNotice(cluster.state, cluster.id, cluster.runtime::nanos);
+    revocation =
+        new RevocationNotice(
+            cluster.state, cluster.id, cluster.advertisement::retires, cluster.runtime::nanos);
     events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
     policy = new PolicyWiring(cluster, revocation);
     revocation.whenReported(policy.access::refuseInference, Runnable::run);

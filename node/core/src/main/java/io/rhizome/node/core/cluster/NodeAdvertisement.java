@@ -162,6 +162,11 @@ public final class NodeAdvertisement {
     setMeasured(DRAINED, drained ? value : "");
   }
 
+  /** Returns whether this node is about to be retired. */
+  public synchronized boolean retires() {
+    return RETIRING.equals(measured.get(DRAINED));
+  }
+
   /** Returns whether a member advertises that it is about to be retired. */
   public static boolean isRetiring(Member member) {
     return RETIRING.equals(member.state().labels().get(DRAINED));

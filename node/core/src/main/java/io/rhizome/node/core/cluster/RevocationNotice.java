@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Remembers that policy or an admitted node has reported this node's key as revoked. A revoked node
@@ -34,6 +36,7 @@ public final class RevocationNotice {
   private static final StateFormat<String> FORMAT = StateFormat.guarded(StateFormat.Codec.TEXT);
 
   private final StateFile<String> file;
+  private final BooleanSupplier expected;
   private final LongSupplier nanoTime;
   private final CompletableFuture<Report> report = new CompletableFuture<>();
   private volatile boolean refuted;
@@ -41,8 +44,14 @@ public final class RevocationNotice {
 
   private record Report(String text, long nanos) {}
 
-  /** Reads the report of an earlier run with the same key. */
-  public RevocationNotice(StateDirectory state, NodeId self, LongSupplier nanoTime) {
+  /**
+   * Reads the report of an earlier run with the same key.
+   *
+   * @param expected true while the node is being retired or leaves, which ends with a revocation
+   */
+  public RevocationNotice(
+      StateDirectory state, NodeId self, BooleanSupplier expected, LongSupplier nanoTime) {
+    this.expected = expected;
     this.file = state.file(fileName(self), FORMAT);
     this.nanoTime = nanoTime;
     // The file's existence is the report, whatever has become of its text.
@@ -66,7 +75,8 @@ public final class RevocationNotice {
   /** Takes a report. Only the first counts. Does not block. */
   public void onRevoked(String text) {
     if (report.complete(new Report(text, nanoTime.getAsLong()))) {
-      log.error("{}; this node stops all work for the mesh", text);
+      log.atLevel(expected.getAsBoolean() ? Level.INFO : Level.ERROR)
+          .log("{}; this node stops all work for the mesh", text);
     }
   }
 

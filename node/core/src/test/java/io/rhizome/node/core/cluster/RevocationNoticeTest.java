@@ -3,6 +3,10 @@ package io.rhizome.node.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.store.state.StateDirectory;
@@ -15,17 +19,20 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class RevocationNoticeTest {
   private static final long NEVER = Long.MAX_VALUE;
 
   @TempDir Path data;
   private long nowNanos;
+  private boolean retires;
 
   private RevocationNotice start(int key) throws IOException {
     byte[] id = new byte[NodeId.BYTES];
     Arrays.fill(id, (byte) key);
-    return new RevocationNotice(StateDirectory.open(data), NodeId.of(id), () -> nowNanos);
+    return new RevocationNotice(
+        StateDirectory.open(data), NodeId.of(id), () -> retires, () -> nowNanos);
   }
 
   private RevocationNotice reported() throws IOException {
@@ -71,5 +78,25 @@ class RevocationNoticeTest {
     notice.reconcile(true, 0);
     assertThat(start(1).isReported()).isFalse();
     assertThat(notice.problems()).extracting(Problem::remedy).containsExactly("restart it");
+  }
+
+  @Test
+  void onlyARevocationThatTheNodeDoesNotExpectIsAnError() throws IOException {
+    Logger logger = (Logger) LoggerFactory.getLogger(RevocationNotice.class);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.addAppender(lines);
+    try {
+      start(1).onRevoked("stolen");
+      retires = true;
+      start(2).onRevoked("left");
+    } finally {
+      logger.detachAppender(lines);
+    }
+
+    assertThat(lines.list)
+        .filteredOn(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
+        .extracting(line -> line.getArgumentArray()[0])
+        .containsExactly("stolen");
   }
 }
