@@ -43,17 +43,29 @@ public record RolloutView(
    *
    * @param stored the versions on its disk, including the served ones
    * @param slowed the versions that fell back from its GPU to the CPU
+   * @param standby the served versions that are not in its memory
    */
   public record Host(
-      NodeId id, String name, String site, Set<Long> served, Set<Long> stored, Set<Long> slowed) {
+      NodeId id,
+      String name,
+      String site,
+      Set<Long> served,
+      Set<Long> stored,
+      Set<Long> slowed,
+      Set<Long> standby) {
     /** Creates a node on which no version fell back. */
     public Host(NodeId id, String name, String site, Set<Long> served, Set<Long> stored) {
-      this(id, name, site, served, stored, Collections.emptySet());
+      this(id, name, site, served, stored, Collections.emptySet(), Collections.emptySet());
     }
 
     /** True if the node answers requests for the version. */
     public boolean serves(long version) {
       return served.contains(version);
+    }
+
+    /** True if the node serves the version from its memory. */
+    public boolean hasLoaded(long version) {
+      return serves(version) && !standby.contains(version);
     }
 
     boolean servesEither(RolloutPlan plan) {

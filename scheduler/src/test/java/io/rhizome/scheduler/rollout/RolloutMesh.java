@@ -170,7 +170,8 @@ final class RolloutMesh {
           site,
           Set.copyOf(served),
           Set.copyOf(stored),
-          canaryOnCpu ? Set.of(2L) : Set.of());
+          canaryOnCpu ? Set.of(2L) : Set.of(),
+          Set.of());
     }
 
     private boolean reaches(Machine other) {

@@ -20,6 +20,7 @@ final class DefaultPlacementScenario implements Scenario {
       }
       unloadAndRemovalReachTheStandby(mesh);
       oldVersionsGoFromTheWholeMeshUnlessPinnedOrNamed(mesh);
+      aRolloutCountsNoStandbyAsACopy(mesh);
       aPushWarnsOfWhatWillNotWork(mesh);
       noRequestFailsWhenTheNodeOfThePushIsKilled(mesh);
     }
@@ -57,6 +58,19 @@ final class DefaultPlacementScenario implements Scenario {
     mesh.eventually(() -> assertThat(mesh.operate(3, "model", "ls").out()).doesNotContain("daily"));
     assertThat(mesh.tryToOperate(3, "model", "rm", "daily", "--everywhere").err())
         .contains("no node that is up has 'daily'");
+  }
+
+  private static void aRolloutCountsNoStandbyAsACopy(ScriptedMesh mesh) throws Exception {
+    push(mesh, "tried");
+    awaitCopies(mesh, 1, "tried", 1, "EVICTED", 2);
+    mesh.operate(1, "rollout", "start", "tried");
+
+    mesh.eventually(
+        () ->
+            assertThat(mesh.admin(1, "rollouts").findValuesAsText("old_copies"))
+                .filteredOn(copies -> !copies.equals("0"))
+                .containsExactly("1"));
+    mesh.operate(1, "policy", "rm", "Rollout/tried");
   }
 
   private static void aPushWarnsOfWhatWillNotWork(ScriptedMesh mesh) throws Exception {

@@ -281,8 +281,8 @@ final class LiveRollout implements VersionSteering {
           .setSkipped(progress.wasSkipped(wave))
           .setSitesAway(wave < plan.lastWave() ? countAway(plan.waves().get(wave), nodes) : 0)
           .setNodes(nodes.size())
-          .setOldCopies((int) nodes.stream().filter(node -> node.serves(plan.from())).count())
-          .setNewCopies((int) nodes.stream().filter(node -> node.serves(plan.to())).count());
+          .setOldCopies((int) nodes.stream().filter(node -> node.hasLoaded(plan.from())).count())
+          .setNewCopies((int) nodes.stream().filter(node -> node.hasLoaded(plan.to())).count());
     }
     return info.build();
   }

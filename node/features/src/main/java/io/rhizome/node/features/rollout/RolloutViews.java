@@ -64,14 +64,13 @@ final class RolloutViews {
         member.id(),
         Objects.requireNonNullElseGet(labels.get("name"), member.id()::shortName),
         labels.getOrDefault("site", ""),
-        copies.stream()
-            .filter(held -> held.state().isServed())
-            .map(Residency::version)
-            .collect(Collectors.toSet()),
-        copies.stream().map(Residency::version).collect(Collectors.toSet()),
-        copies.stream()
-            .filter(held -> SlowedVersions.contains(labels, held))
-            .map(Residency::version)
-            .collect(Collectors.toSet()));
+        versions(copies, held -> held.state().isServed()),
+        versions(copies, held -> true),
+        versions(copies, held -> SlowedVersions.contains(labels, held)),
+        versions(copies, held -> held.state() == Residency.State.EVICTED));
+  }
+
+  private static Set<Long> versions(List<Residency> copies, Predicate<Residency> wanted) {
+    return copies.stream().filter(wanted).map(Residency::version).collect(Collectors.toSet());
   }
 }
