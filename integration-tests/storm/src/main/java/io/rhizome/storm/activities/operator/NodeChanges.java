@@ -227,7 +227,17 @@ final class NodeChanges {
 
   private void remove(String verb, MeshNode node) {
     stage.remove(node);
-    commands.runUnless(failed -> isRemoved(node, failed), "node", verb, node.name());
+    boolean[] away = {false};
+    commands.runUnless(
+        failed -> {
+          away[0] = failed.program().out().contains("cannot be asked for its jobs");
+          return away[0] || isRemoved(node, failed);
+        },
+        "node", verb, node.name());
+    if (away[0]) {
+      // An operator accepts the loss of a site's last node, which may never return.
+      commands.runUnless(failed -> isRemoved(node, failed), "node", verb, node.name(), "--force");
+    }
 
     if (verb.equals("retire")) {
       stage.noteRetired(node);

@@ -96,7 +96,7 @@ final class Retirement {
    */
   Optional<String> freeMesh(boolean force)
       throws IOException, StatusException, InterruptedException {
-    List<String> lostJobs = lostJobs(print);
+    List<String> lostJobs = lostJobs();
     if (stopsAt(lostJobs, force)) {
       return Optional.of(REMEDY_OF_WORK);
     }
@@ -120,7 +120,7 @@ final class Retirement {
       // Other commands may have run meanwhile. The second look at the queues also stops the node's
       // sources again.
       if ((lostModels.isEmpty() && stopsAt(confirmModels(), force))
-          || (lostJobs.isEmpty() && stopsAt(lostJobs(warning -> {}), force))
+          || (lostJobs.isEmpty() && stopsAt(lostJobs(), force))
           || (queues != null
               && stopsAt(
                   queues.moveResults().stream()
@@ -146,7 +146,7 @@ final class Retirement {
   Optional<String> finishWork(NodeInfo node, boolean force)
       throws IOException, InterruptedException {
     QueueRetirement queues = new QueueRetirement(policy, node, limit, print);
-    List<String> losses = new ArrayList<>(lostJobs(print));
+    List<String> losses = new ArrayList<>(lostJobs());
     losses.addAll(queues.moveResults());
     if (stopsAt(losses, force)) {
       queues.cancel();
@@ -155,7 +155,7 @@ final class Retirement {
     return Optional.empty();
   }
 
-  private List<String> lostJobs(Consumer<String> warnings) {
+  private List<String> lostJobs() {
     List<NodeInfo> all = nodes();
     NodeInfo node = find(all).orElse(null);
     if (node == null) {
@@ -172,8 +172,8 @@ final class Retirement {
       return List.of(NodeChoice.name(node) + " did not list its jobs in time; see its log");
     }
     if (stored.isEmpty() && JobLosses.sitePeers(node, all).stream().noneMatch(NodeChoice::isUp)) {
-      warnings.accept(
-          "warning: %s cannot be asked for its jobs, and no other node of its site is up; jobs and results that only it has go with it"
+      return List.of(
+          "%s cannot be asked for its jobs, and no other node of its site is up; jobs and results that only it has would go with it"
               .formatted(NodeChoice.name(node)));
     }
     return stored.map(jobs -> JobLosses.describe(jobs, node, nodes())).orElse(List.of());
