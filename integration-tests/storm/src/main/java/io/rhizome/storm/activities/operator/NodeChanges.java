@@ -233,7 +233,9 @@ final class NodeChanges {
           away[0] = failed.program().out().contains("cannot be asked for its jobs");
           return away[0] || isRemoved(node, failed);
         },
-        "node", verb, node.name());
+        "node",
+        verb,
+        node.name());
     if (away[0]) {
       // An operator accepts the loss of a site's last node, which may never return.
       commands.runUnless(failed -> isRemoved(node, failed), "node", verb, node.name(), "--force");

@@ -34,7 +34,6 @@ import java.util.stream.Stream;
  * @param outputs the outputs that the file declares, if any
  * @param parameters the engine parameters that follow from the file
  * @param repository the task files next to the model
- * @param warnings what the user should know about the file
  */
 record LocalModel(
     String engine,
@@ -42,10 +41,9 @@ record LocalModel(
     List<TensorSpec> inputs,
     List<TensorSpec> outputs,
     Map<String, String> parameters,
-    TaskFiles repository,
-    List<String> warnings) {
+    TaskFiles repository) {
   private static final String ASCII_WORDS =
-      "warning: the model's vectorizer finds only words of ASCII letters and digits, so its answers for other texts differ from scikit-learn's; export it with options={TfidfVectorizer: {\"tokenexp\": r\"[\\pL\\pN_]{2,}\"}}, or the same for CountVectorizer";
+      ": the model's vectorizer finds only words of ASCII letters and digits, so its answers for other texts would differ from scikit-learn's; push the pipeline's own file, or export it with options={TfidfVectorizer: {\"tokenexp\": r\"[\\pL\\pN_]{2,}\"}}, or the same for CountVectorizer";
 
   private static final String ONNX_NAME = "model.onnx";
   private static final String ONNX_SUFFIX = ".onnx";
@@ -83,7 +81,6 @@ record LocalModel(
       return readGguf(file, homes);
     }
     ModelBundle model;
-    List<String> warnings = new ArrayList<>();
     List<String> optional = List.of();
     Path folder = folderOf(file);
     LinkedFiles.requireInside(TaskType.allFiles().stream().map(folder::resolve).toList(), homes);
@@ -97,7 +94,7 @@ record LocalModel(
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       if (onnx.findsOnlyAsciiWords()) {
-        warnings.add(ASCII_WORDS);
+        throw new ConfigException(file + ASCII_WORDS);
       }
     }
     return new LocalModel(
@@ -108,8 +105,7 @@ record LocalModel(
         optional.isEmpty()
             ? Map.of()
             : Map.of(OptionalInputs.PARAMETER, String.join(",", optional)),
-        repository,
-        warnings);
+        repository);
   }
 
   /**
@@ -133,8 +129,7 @@ record LocalModel(
         List.of(TensorSpec.parse("request:BYTES[1]")),
         List.of(TensorSpec.parse("response:BYTES[1]")),
         GgufFile.readParameters(parts),
-        TaskFiles.none(),
-        List.of());
+        TaskFiles.none());
   }
 
   /** Returns the file's parameters, overridden by the user's. */
@@ -178,14 +173,14 @@ record LocalModel(
   LocalModel with(SortedMap<String, Path> more) {
     SortedMap<String, Path> all = new TreeMap<>(files);
     all.putAll(more);
-    return new LocalModel(engine, all, inputs, outputs, parameters, repository, warnings);
+    return new LocalModel(engine, all, inputs, outputs, parameters, repository);
   }
 
   /** Returns a copy with additional parameters. */
   LocalModel withParameters(Map<String, String> more) {
     Map<String, String> all = new TreeMap<>(parameters);
     all.putAll(more);
-    return new LocalModel(engine, files, inputs, outputs, all, repository, warnings);
+    return new LocalModel(engine, files, inputs, outputs, all, repository);
   }
 
   /** Returns a copy with other inputs and outputs. An empty list keeps those of the file. */
@@ -196,8 +191,7 @@ record LocalModel(
         in.isEmpty() ? inputs : in,
         out.isEmpty() ? outputs : out,
         parameters,
-        repository,
-        warnings);
+        repository);
   }
 
   static boolean hasOnnx(Path folder) throws IOException {

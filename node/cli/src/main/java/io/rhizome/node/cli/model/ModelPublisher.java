@@ -166,9 +166,8 @@ final class ModelPublisher {
     SortedMap<String, String> allParameters = new TreeMap<>(local.parametersWith(parameters));
     List<TensorSpec> in = specs("input", inputs, local.inputs());
     List<TensorSpec> out = specs("output", outputs, local.outputs());
-    local.warnings().forEach(err::println);
-    OptionWarnings.ofParameters(local.engine(), parameters).forEach(err::println);
-    OptionWarnings.ofInputs(local, inputs.isEmpty() ? List.of() : in).forEach(err::println);
+    OptionChecks.requireKnown(local.engine(), parameters);
+    OptionChecks.ofInputs(local, inputs.isEmpty() ? List.of() : in).forEach(err::println);
     Optional<RepositoryTask> task =
         before.isEmpty() && after.isEmpty()
             ? RepositoryTask.find(local.repository(), in, out, err)

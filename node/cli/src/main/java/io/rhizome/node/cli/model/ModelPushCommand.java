@@ -104,7 +104,6 @@ final class ModelPushCommand implements Callable<Integer> {
   }
 
   private static LocalModel builtIn(String engine, SortedMap<String, Path> files) {
-    return new LocalModel(
-        engine, files, List.of(), List.of(), Map.of(), TaskFiles.none(), List.of());
+    return new LocalModel(engine, files, List.of(), List.of(), Map.of(), TaskFiles.none());
   }
 }

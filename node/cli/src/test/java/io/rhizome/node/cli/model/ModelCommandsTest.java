@@ -65,18 +65,20 @@ class ModelCommandsTest {
   }
 
   @Test
-  void pushWarnsOfParametersThatDoNotDoWhatTheySay() {
+  void pushRefusesParametersThatDoNotDoWhatTheySay() {
     String push = "model push ../../deploy/models/digits.onnx --name digits --param threads=2";
 
     CliRun known = proven((push + " --param batching=false --param max_batch_size=0").split(" "));
     assertThat(known.status()).isZero();
     assertThat(known.err()).doesNotContain("parameter");
 
-    CliRun mistyped = proven((push + " --param batchng=false --param batching=yes").split(" "));
-    assertThat(mistyped.status()).isZero();
-    assertThat(mistyped.err())
-        .contains("warning: unknown parameter 'batchng' is ignored")
-        .contains("must be true or false, not 'yes'; batching is off");
+    CliRun mistyped = proven((push + " --param batchng=false").split(" "));
+    assertThat(mistyped.status()).isNotZero();
+    assertThat(mistyped.err()).contains("unknown parameter 'batchng'", "takes [batching,");
+
+    CliRun invalid = proven((push + " --param batching=yes").split(" "));
+    assertThat(invalid.status()).isNotZero();
+    assertThat(invalid.err()).contains("must be true or false, not 'yes'");
   }
 
   @Test

@@ -9,20 +9,21 @@ import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.backend.TorchSignature;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Finds the options of a push that are accepted, but may not do what the user expects. */
-final class OptionWarnings {
-  private OptionWarnings() {}
+/** Finds the options of a push that would not do what the user expects. */
+final class OptionChecks {
+  private OptionChecks() {}
 
-  /** Warns of parameters that the engine does not know, and of invalid ones for batching. */
-  static List<String> ofParameters(String engine, Map<String, String> given) {
+  /** Refuses parameters that the engine does not know, and invalid ones for batching. */
+  static void requireKnown(String engine, Map<String, String> given) {
     if (engine.equals(GgufOptions.ENGINE)) {
-      return List.of(); // GgufOptions refuses them.
+      return; // GgufOptions refuses them.
     }
     List<String> known = new ArrayList<>(List.of(Batching.SWITCH, Batching.MAX_SIZE));
     if (engine.equals(ModelFile.ONNX)) {
@@ -30,17 +31,18 @@ final class OptionWarnings {
     } else if (engine.equals(ModelPushCommand.TIMER)) {
       known.addAll(TimerBackend.PARAMETERS);
     }
-    List<String> warnings = new ArrayList<>();
     for (String name : given.keySet()) {
       if (!known.contains(name) && !name.equals(Truncation.PERMISSION)) {
-        warnings.add(
-            "warning: unknown parameter '%s' is ignored; the engine '%s' takes %s"
+        throw new ConfigException(
+            "--param: unknown parameter '%s'; the engine '%s' takes %s"
                 .formatted(name, engine, known));
       }
     }
     Batching.invalidValueIn(given)
-        .ifPresent(fault -> warnings.add("warning: " + fault + "; batching is off"));
-    return warnings;
+        .ifPresent(
+            fault -> {
+              throw new ConfigException("--param: " + fault);
+            });
   }
 
   /** Warns if only their order tells several inputs of a TorchScript model apart. */
