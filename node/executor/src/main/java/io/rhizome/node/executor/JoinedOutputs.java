@@ -10,6 +10,7 @@ import java.util.TreeMap;
 public final class JoinedOutputs {
   private final SortedMap<Integer, List<Tensor>> parts = new TreeMap<>();
   private final long allRows;
+  private final long maxBytes;
   private long rows;
   private long bytes;
   private long nextCheckBytes;
@@ -17,6 +18,12 @@ public final class JoinedOutputs {
 
   /** Creates an empty collection for a request with that many rows. */
   public JoinedOutputs(long allRows) {
+    this(allRows, RequestLimits.MAX_JOINED_BYTES);
+  }
+
+  /** Does the same for an answer with another size limit. */
+  public JoinedOutputs(long allRows, long maxBytes) {
+    this.maxBytes = maxBytes;
     this.allRows = allRows;
   }
 
@@ -52,11 +59,11 @@ public final class JoinedOutputs {
   }
 
   private void requireFits(long expected) throws InferenceException {
-    if (expected > RequestLimits.MAX_JOINED_BYTES) {
+    if (expected > maxBytes) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
           "the answer for %d rows takes at least %d bytes, at most %d are allowed: send fewer at once, or raise RHIZOME_HEAP"
-              .formatted(allRows, expected, RequestLimits.MAX_JOINED_BYTES));
+              .formatted(allRows, expected, maxBytes));
     }
   }
 

@@ -4,10 +4,12 @@ package io.rhizome.node.executor.local;
 import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.JoinedOutputs;
+import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.node.executor.tasks.ModelCalls;
+import io.rhizome.node.executor.tasks.RowCost;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
@@ -22,6 +24,11 @@ final class RequestCalls implements ModelCalls {
    * therefore this many times smaller than memory allows: 128 tokens, or one photo.
    */
   private static final int CPU_PARTS_PER_CALL = 16;
+
+  /** A call with more working memory runs in parts, even if the model has no task or steps. */
+  private static final long MAX_WHOLE_BYTES = 64 << 20;
+
+  private static final long PART_BYTES = 8 << 20;
 
   private final ResidentModel resident;
   private final WorkingMemory memory;
@@ -58,9 +65,7 @@ final class RequestCalls implements ModelCalls {
     }
     long rowBytes = resident.steps().rowCost(inputs).workingBytes();
     long attention = rowBytes == 0 ? 0 : (long) ((double) rowBytes * BatchRows.count(inputs));
-    long bytes =
-        WorkingMemory.estimate(inputs, attention, FreeMemory.fileBytes(resident.manifest()));
-    return memory.run(bytes, attention, stop, () -> callTimed(inputs));
+    return memory.run(estimate(inputs, attention), attention, stop, () -> callTimed(inputs));
   }
 
   private List<Tensor> callTimed(List<Tensor> inputs) throws InferenceException {
@@ -111,23 +116,45 @@ final class RequestCalls implements ModelCalls {
 
   /** Runs a request with the model's own tensors, in parts if that is allowed. */
   List<Tensor> runTensors(List<Tensor> inputs) throws InferenceException {
-    return hasIndependentRows()
-        ? runInParts(inputs, rowsPerPart(resident.steps().rowCost(inputs).rowsPerCall()))
-        : run(inputs);
+    if (!hasIndependentRows()) {
+      return run(inputs);
+    }
+    RowCost cost = resident.steps().rowCost(inputs);
+    if (cost.equals(RowCost.UNKNOWN) && !resident.device().isGpu()) {
+      long bytes = estimate(inputs, 0);
+      if (bytes > MAX_WHOLE_BYTES && haveEqualRows(inputs)) {
+        long partRows = Math.max(1, BatchRows.count(inputs) / (bytes / PART_BYTES));
+        // The request would otherwise be one call, and keeps the limit of one.
+        return runInParts(inputs, partRows, RequestLimits.MAX_OUTPUT_BYTES);
+      }
+    }
+    return runInParts(inputs, rowsPerPart(cost.rowsPerCall()), RequestLimits.MAX_JOINED_BYTES);
+  }
+
+  private static boolean haveEqualRows(List<Tensor> inputs) {
+    return inputs.stream().noneMatch(input -> input.shape().isEmpty())
+        && inputs.stream().allMatch(input -> input.shape().get(0) == BatchRows.count(inputs));
+  }
+
+  private long estimate(List<Tensor> inputs, long attentionBytes) {
+    return WorkingMemory.estimate(
+        inputs, attentionBytes, FreeMemory.fileBytes(resident.manifest()));
   }
 
   /** Runs a trial in the largest calls that memory allows, as if the rows were independent. */
   List<Tensor> runInParts(List<Tensor> inputs) throws InferenceException {
-    return runInParts(inputs, resident.steps().rowCost(inputs).rowsPerCall());
+    return runInParts(
+        inputs, resident.steps().rowCost(inputs).rowsPerCall(), RequestLimits.MAX_JOINED_BYTES);
   }
 
-  private List<Tensor> runInParts(List<Tensor> inputs, long partRows) throws InferenceException {
+  private List<Tensor> runInParts(List<Tensor> inputs, long partRows, long maxAnswerBytes)
+      throws InferenceException {
     long rows = BatchRows.count(inputs);
     if (rows <= partRows || inputs.size() > resident.manifest().inputs().size()) {
       return run(inputs);
     }
     List<List<Tensor>> parts = BatchRows.parts(inputs, partRows);
-    JoinedOutputs joined = new JoinedOutputs(rows);
+    JoinedOutputs joined = new JoinedOutputs(rows, maxAnswerBytes);
     runParts(
         parts.size(),
         i -> {

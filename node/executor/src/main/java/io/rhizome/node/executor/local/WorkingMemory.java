@@ -6,6 +6,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +28,8 @@ final class WorkingMemory {
   /** Twelve heads have two floats each for each pair of tokens. */
   private static final long BYTES_PER_TOKEN_PAIR = 96;
 
-  /** The first layers of a ResNet hold about this many bytes for each byte of an image. */
-  private static final int IMAGE_FACTOR = 16;
+  /** The first layers of a convolutional network hold about 48 floats for each pixel. */
+  private static final int BYTES_PER_PIXEL = 192;
 
   /** The first layers of wav2vec2 hold three tensors of 512 floats for every five samples. */
   private static final int SOUND_FACTOR = 300;
@@ -88,7 +89,10 @@ final class WorkingMemory {
       } else if (input.name().equals("input_values") && shape.size() == 2) {
         bytes += SOUND_FACTOR * size;
       } else if (shape.size() >= IMAGE_RANK && !input.name().startsWith("past")) {
-        bytes += IMAGE_FACTOR * size;
+        // The channels come first or last, and are fewer than the pixels of a side.
+        long channels = Math.max(1, Math.min(shape.get(1), shape.get(shape.size() - 1)));
+        double pixels = (double) Tensors.elements(shape) / channels;
+        bytes += Math.max(OTHER_FACTOR * size, BYTES_PER_PIXEL * pixels);
       } else {
         bytes += OTHER_FACTOR * size;
       }

@@ -42,7 +42,8 @@ class WorkingMemoryTest {
   void estimatesACallByTheKindAndSizeOfItsInputs() {
     assertThat(estimateMib("attention_mask:INT64[1,512]", 8 << 20, LARGE)).isEqualTo(16 + 8);
     assertThat(estimateMib("attention_mask:INT64[2,512]", 0, LARGE)).isEqualTo(2 * (16 + 24));
-    assertThat(estimateMib("pixels:FP32[1,1,512,512]", 0, LARGE)).isEqualTo(16);
+    assertThat(estimateMib("pixels:FP32[1,1,512,512]", 0, LARGE)).isEqualTo(48);
+    assertThat(estimateMib("pixels:UINT8[1,512,512,3]", 0, LARGE)).isEqualTo(48);
     assertThat(estimateMib("input_values:FP32[1,262144]", 0, LARGE)).isEqualTo(300);
     assertThat(estimateMib("rows:FP32[512,512]", 0, LARGE)).isEqualTo(3);
     assertThat(estimateMib("pixels:FP32[1,1,512,512]", 0, 100)).as("no weights").isEqualTo(3);
