@@ -272,6 +272,8 @@ final class ServingWiring {
                 new ParserThreads(cluster.loops, cluster.blocking),
                 cluster.membership,
                 new AbsentHolders(cluster.members.sightings())::all,
+                cluster.decisions,
+                node -> cluster.enrolled.current().revoked(node).isPresent(),
                 () -> cluster.advertisement.mesh().host(),
                 cluster.advertisement::setEngineModels,
                 local.executor()::gpus,

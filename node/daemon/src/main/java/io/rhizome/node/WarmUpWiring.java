@@ -19,6 +19,7 @@ import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.base.runtime.WorkerThread;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.members.Sightings;
@@ -222,6 +223,8 @@ final class WarmUpWiring {
                   parsers,
                   membership,
                   Stream::empty,
+                  new Decisions(state, write -> {}),
+                  node -> false,
                   FREE_PORT.getAddress()::getHostAddress,
                   models -> engineProbed.countDown(),
                   List::of,

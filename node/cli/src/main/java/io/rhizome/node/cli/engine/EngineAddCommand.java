@@ -104,6 +104,13 @@ final class EngineAddCommand implements Callable<Integer> {
                   earlier.getUrl().equals(engine.getUrl()) || !urls.contains(earlier.getUrl()))
           .flatMap(earlier -> dropped(earlier, engine).stream())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
+      engine.getModelsList().stream()
+          .filter(model -> !model.getKeptApart().isEmpty())
+          .forEach(
+              model ->
+                  spec.commandLine()
+                      .getErr()
+                      .println("warning: " + model.getKeptApart() + "; see `rhizome status`"));
       spec.commandLine().getOut().println(describe(engine, client.name()));
       return 0;
     }

@@ -12,6 +12,8 @@ import picocli.CommandLine.Command;
       EngineAddCommand.class,
       EngineListCommand.class,
       EnginePreferCommand.class,
-      EngineRemoveCommand.class
+      EngineRemoveCommand.class,
+      EngineRenameCommand.class,
+      EngineUseCommand.class
     })
 public final class EngineCommand extends CommandGroup {}

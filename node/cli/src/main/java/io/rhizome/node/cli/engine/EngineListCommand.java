@@ -95,6 +95,9 @@ final class EngineListCommand implements Callable<Integer> {
     if (!model.getHidden().isEmpty() || !engine.getProblem().isEmpty()) {
       return model.getHidden().isEmpty() ? engine.getProblem() : model.getHidden();
     }
+    if (!model.getKeptApart().isEmpty()) {
+      return model.getKeptApart();
+    }
     return model.getLoaded() ? "" : "loaded on demand";
   }
 }

@@ -27,7 +27,7 @@ public enum ProblemKind {
       "an attached engine has been unreachable, silent, locked or stuck for 5 s, or loading for 15 minutes; critical if no other engine serves one of its models"),
   VERSION_CONFLICT(
       Severity.WARNING,
-      "two different models have the same name and version, or engines have different weights under one name; only a notice for [MLX beside GGUF](ollama.md#a-mac-beside-a-pc)"),
+      "two different models have the same name and version, or an engine has [other weights or vectors](engines.md#different-weights-under-one-name) than its name keeps"),
   VERSION_BEHIND(
       Severity.WARNING,
       "a site answers with an old [version](models.md#upgrades) of a model, because it lacks the one that the mesh has switched to"),

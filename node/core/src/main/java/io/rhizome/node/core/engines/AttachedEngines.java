@@ -57,12 +57,14 @@ public interface AttachedEngines {
     return Optional.empty();
   }
 
-  /**
-   * Returns the nodes whose weights make a model's embeddings, if engines have different ones under
-   * its name; else an empty set.
-   */
-  default SortedSet<NodeId> embedders(String model) {
+  /** Returns the nodes that may get a request for a model's weights; empty if all may. */
+  default SortedSet<NodeId> eligibleHolders(String model, boolean embeds) {
     return Collections.emptySortedSet();
+  }
+
+  /** Returns the {@linkplain NameWeights#header decisions} on a name; empty if it has none. */
+  default String keptWeights(String model) {
+    return "";
   }
 
   /** The names that the engines use for a model of the mesh. */

@@ -25,7 +25,9 @@ import java.util.stream.Stream;
  * 56-63   of the digest of the engine, or the marker of an engine that is away
  * </pre>
  *
- * <p>Without weights, digits 24 to 55 continue the digest of the engine.
+ * <p>Without weights, digits 24 to 55 continue the digest of the engine. The two highest bits of
+ * the source tell that the node refuses the name's chats or its embeddings. Release 0.6 then sees
+ * no weights.
  */
 public final class EngineResidency {
   /** All models of engines have this version: engines do not count theirs. */
@@ -47,7 +49,38 @@ public final class EngineResidency {
   private static final int DIGEST_START = 40;
   private static final int WEIGHTS_END = DIGEST_START + Weights.DIGITS;
 
+  private static final int REFUSES_CHATS = 0x40;
+  private static final int REFUSES_EMBEDDINGS = 0x80;
+
   private EngineResidency() {}
+
+  /** Returns an advertisement that tells which requests the node refuses for its weights. */
+  public static Residency refusing(Residency held, boolean chats, boolean embeddings) {
+    if (!chats && !embeddings) {
+      return held;
+    }
+    int code = sourceOf(held) | (chats ? REFUSES_CHATS : 0) | (embeddings ? REFUSES_EMBEDDINGS : 0);
+    String manifest =
+        held.manifest().substring(0, WEIGHTS_START)
+            + WEIGHTS_MARK
+            + HexFormat.of().toHexDigits((byte) code)
+            + held.manifest().substring(DATE_START);
+    return new Residency(held.model(), held.version(), manifest, held.state());
+  }
+
+  public static boolean refusesChats(Residency held) {
+    return (sourceOf(held) & REFUSES_CHATS) != 0;
+  }
+
+  public static boolean refusesEmbeddings(Residency held) {
+    return (sourceOf(held) & REFUSES_EMBEDDINGS) != 0;
+  }
+
+  private static int sourceOf(Residency held) {
+    return isEngineModel(held) && held.manifest().startsWith(WEIGHTS_MARK, WEIGHTS_START)
+        ? HexFormat.fromHexDigits(held.manifest(), SOURCE_START, DATE_START)
+        : 0;
+  }
 
   /** Returns an advertisement with the weights of an origin, if those are known. */
   public static Residency withWeights(Residency held, ModelOrigin origin) {
@@ -68,10 +101,7 @@ public final class EngineResidency {
 
   /** Returns the weights that the advertisement of an engine's model names. */
   public static Optional<Weights> weights(Residency held) {
-    if (!isEngineModel(held) || !held.manifest().startsWith(WEIGHTS_MARK, WEIGHTS_START)) {
-      return Optional.empty();
-    }
-    int code = HexFormat.fromHexDigits(held.manifest(), SOURCE_START, DATE_START);
+    int code = sourceOf(held) & ~(REFUSES_CHATS | REFUSES_EMBEDDINGS);
     return Stream.of(Weights.Source.values())
         .filter(source -> source.code == code)
         .findFirst()

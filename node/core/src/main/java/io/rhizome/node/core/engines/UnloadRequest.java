@@ -22,6 +22,15 @@ public final class UnloadRequest {
 
   /** Returns whether a request only unloads its model. May run on an event loop. */
   public static boolean matches(EngineRequest request) {
+    return isWithoutInput(request, true);
+  }
+
+  /** Returns whether a request only loads or unloads its model. May run on an event loop. */
+  public static boolean hasNoInput(EngineRequest request) {
+    return isWithoutInput(request, false);
+  }
+
+  private static boolean isWithoutInput(EngineRequest request, boolean mustUnload) {
     if (!request.path().startsWith("/api/") || request.isLarge()) {
       return false;
     }
@@ -38,7 +47,7 @@ public final class UnloadRequest {
         }
         json.skipChildren();
       }
-      return zero;
+      return zero || !mustUnload;
     } catch (IOException e) {
       return false; // The engine says what it expects.
     }

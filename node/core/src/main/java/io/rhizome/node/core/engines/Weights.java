@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
+import java.util.stream.Stream;
+import io.rhizome.store.vectors.VectorFingerprint;
 import io.rhizome.store.Digest;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -33,7 +35,9 @@ public record Weights(Source source, String digest) {
     /** The manifest of a model in the mesh's own store. */
     STORED(6),
     /** As {@link #OLLAMA}, for a model that Ollama runs with MLX, as it prefers to on a Mac. */
-    OLLAMA_MLX(7);
+    OLLAMA_MLX(7),
+    /** The vectors that a name keeps, which stand in for the weights of any other embedder. */
+    VECTORS(8);
 
     final int code;
 
@@ -66,6 +70,25 @@ public record Weights(Source source, String digest) {
   public static Weights ofDescription(Source source, String text) {
     String hex = Digest.sha256(text.getBytes(StandardCharsets.UTF_8)).toString();
     return new Weights(source, hex.substring(0, DIGITS));
+  }
+
+  /** Returns the identity of an embedder that gives these vectors. */
+  public static Weights of(VectorFingerprint vectors) {
+    return new Weights(
+        Source.VECTORS, Digest.sha256(vectors.toBytes()).toString().substring(0, DIGITS));
+  }
+
+  /** Reads the result of {@link #toString}; empty if the text is something else. */
+  public static Optional<Weights> parse(String text) {
+    return Stream.of(Source.values())
+        .filter(source -> text.startsWith(source.label() + ":"))
+        .findFirst()
+        .flatMap(source -> ofDigest(source, text.substring(source.label().length() + 1)));
+  }
+
+  /** Returns whether equal values prove equal weights. Equal sizes or directories do not. */
+  public boolean isExact() {
+    return source != Source.GGUF && source != Source.DIRECTORY;
   }
 
   /** Returns whether the other weights are known to differ from these. */

@@ -33,6 +33,7 @@ public final class OperatorProofs {
           "rhizome.v1.EngineService/DetachEngine",
           "rhizome.v1.EngineService/ListEngines",
           "rhizome.v1.EngineService/PreferEngines",
+          "rhizome.v1.EngineService/RenameEngineModel",
           "rhizome.v1.JobStoreService/GetStoredJobs",
           "rhizome.v1.PipelineService/HandOver",
           "rhizome.v1.PlacementService/DrainNode",

@@ -7,6 +7,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.features.engines.http.EngineHosts;
 import io.rhizome.node.features.engines.probe.EngineInspector;
 import io.rhizome.node.features.engines.probe.EngineKind;
@@ -53,9 +54,21 @@ final class EngineAdvertiser {
     return store.engines().stream()
         .filter(engine -> engine.settings.offers(model))
         .flatMap(engine -> Stream.ofNullable(engine.known().listed().get(model)))
+        .filter(listed -> !isKeptFromOwnName(model, listed))
         .flatMap(listed -> Stream.of(listed.ownName(), listed.requestName()))
         .distinct()
         .toList();
+  }
+
+  /** The engine's name of a renamed model must not lead to it from an index of other weights. */
+  private boolean isKeptFromOwnName(String model, EngineModel listed) {
+    String plain = ModelNaming.meshName(listed.ownName());
+    return !plain.equals(model)
+        && weights
+            .of(plain)
+            .vectors()
+            .filter(kept -> !weights.of(model).hasVectorsOf(kept, listed.origin().weights()))
+            .isPresent();
   }
 
   List<EngineModelInfo> details() {
@@ -74,13 +87,13 @@ final class EngineAdvertiser {
 
   /** Returns whether other nodes may have changed what this one should advertise. */
   boolean isStale() {
-    // The record of absent nodes may end a conflict later than the membership does.
-    return membership.get().version() != seenVersion || weights.hasConflicts();
+    return membership.get().version() != seenVersion || weights.isStale();
   }
 
   synchronized void advertise() {
     MembershipView members = membership.get();
     seenVersion = members.version();
+    weights.review(members);
     SortedMap<String, Residency> offered = new TreeMap<>();
     for (AttachedEngine engine : store.engines()) {
       AttachedEngine.Known known = engine.known();
@@ -102,9 +115,8 @@ final class EngineAdvertiser {
         offered.values().stream()
             .sorted(Comparator.comparing(EngineResidency::isAway))
             .limit(EngineInspector.MAX_MODELS)
-            .map(weights::withChosenWeights)
+            .map(weights::advertise)
             .toList();
-    weights.update(members, now);
     if (!now.equals(advertised)) {
       advertised = now;
       onChange.accept(now);

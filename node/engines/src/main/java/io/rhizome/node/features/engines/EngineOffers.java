@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.features.engines.queue.ProgressWatch;
 import io.rhizome.scheduler.Forecast;
@@ -93,6 +94,7 @@ final class EngineOffers {
       for (Residency held : member.state().models()) {
         if (held.model().equals(model)
             && held.state().isServed()
+            && !EngineResidency.refusesChats(held)
             && member.status().usable()
             && !member.id().equals(members.self())) {
           return true;

@@ -9,10 +9,12 @@ import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.base.config.EngineEntry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.engines.UnloadRequest;
@@ -28,8 +30,10 @@ import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +59,9 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   private final EngineDiscovery discovery;
   private final EngineValidator validator;
   private final EngineOffers offers;
+  private final EngineHosts hosts;
   private final EngineWeights weights;
+  private final WeightsProblems weightsProblems;
   private final EngineAdvertiser advertiser;
   private final EngineRouter router;
   private final EngineStatuses statuses;
@@ -76,6 +82,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
    * @param threads drive the connections, resolve host names and parse large requests
    * @param membership the members and their advertisements
    * @param absent the models of the nodes that are away
+   * @param decisions the register in which names keep their weights
+   * @param isRevoked tests for a node that has left the mesh for good
    * @param machine the address of this machine, as other nodes know it
    * @param advertise receives the models to advertise, whenever they change
    * @param gpus the GPUs of this machine
@@ -88,6 +96,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       ParserThreads threads,
       Supplier<MembershipView> membership,
       Supplier<Stream<AbsentHolders.Holding>> absent,
+      Decisions decisions,
+      Predicate<NodeId> isRevoked,
       Supplier<String> machine,
       Consumer<List<Residency>> advertise,
       Supplier<List<Gpu>> gpus,
@@ -97,7 +107,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       LongSupplier clock) {}
 
   private EngineRegistry(List<EngineEntry> entries, StateDirectory state, Dependencies ports) {
-    EngineHosts hosts =
+    this.hosts =
         new EngineHosts(ports.machine(), new SystemInterfaces()::all, InetAddress::getAllByName);
     this.ports = ports;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
@@ -108,20 +118,24 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     this.discovery = new EngineDiscovery(store, http, this::newEngine);
     this.validator = new EngineValidator(hosts, ports.hasLocationRules());
     this.offers = new EngineOffers(store, ports.membership(), this::yieldsGpu, ports.gpus());
-    this.weights = new EngineWeights(store, ports.membership(), ports.absent());
+    this.weights = new EngineWeights(store, http, state, ports, () -> onUse.run());
+    this.weightsProblems = new WeightsProblems(weights, ports.membership());
     this.advertiser =
         new EngineAdvertiser(store, offers, weights, hosts, ports.membership(), ports.advertise());
     this.router =
         new EngineRouter(
             offers,
-            weights,
+            (model, request, reply, send) ->
+                new WeightsGate(weights, weightsProblems, model, request, reply, send),
             advertiser,
             hosts,
             new TenantIsolation(ports.meshKey()),
             ports.threads(),
             ports.membership(),
             this::noteUse);
-    this.statuses = new EngineStatuses(store, offers, advertiser, validator, ports.membership());
+    this.statuses =
+        new EngineStatuses(
+            store, offers, advertiser, validator, weightsProblems, ports.membership());
   }
 
   /**
@@ -131,7 +145,9 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
    */
   public static EngineRegistry open(
       List<EngineEntry> entries, StateDirectory state, Dependencies ports) throws IOException {
-    return new EngineRegistry(entries, state, ports);
+    EngineRegistry engines = new EngineRegistry(entries, state, ports);
+    engines.weights.start();
+    return engines;
   }
 
   private AttachedEngine newEngine(EngineSettings settings) {
@@ -172,9 +188,12 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       String url, Map<String, String> names, String site, String key, EngineScope scope)
       throws EngineException, IOException {
     EngineAddress address = EngineValidator.parse(url);
+    return attach(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
+  }
+
+  private EngineStatus attach(EngineSettings settings) throws EngineException, IOException {
     saveSpeeds();
-    AttachedEngine engine =
-        newEngine(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
+    AttachedEngine engine = newEngine(settings);
     validator.validate(engine);
     store.add(engine);
     onAttached();
@@ -198,6 +217,54 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   public void detach(String url) throws EngineException, IOException {
     store.remove(EngineValidator.parse(url));
     advertiser.advertise();
+  }
+
+  /**
+   * Gives a name the weights of an engine durably, and returns that engine's address. Blocks.
+   *
+   * @param url empty if only one engine has the model, or only one is kept apart
+   */
+  String use(String model, String url) throws EngineException {
+    weights.heard().join();
+    EngineWeights.Own own = find(model, url);
+    weights.choose(own).join();
+    advertiser.advertise();
+    return own.url();
+  }
+
+  /** Gives an engine's model another name durably, and returns the engine's address. Blocks. */
+  String rename(String model, String url, String name) throws EngineException, IOException {
+    EngineWeights.Own own = find(model, url);
+    if (!name.equals(own.name()) && own.engine().known().listed().containsKey(name)) {
+      throw new EngineException(
+          "the engine has another model as %s; choose another name".formatted(Excerpt.of(name)));
+    }
+    return attach(own.engine().settings.withName(name, own.model().ownName())).url();
+  }
+
+  private EngineWeights.Own find(String model, String url) throws EngineException {
+    List<EngineWeights.Own> all = new ArrayList<>(weights.own(ModelNaming.meshName(model)));
+    if (!url.isEmpty()) {
+      EngineAddress address = EngineValidator.parse(url);
+      all.removeIf(own -> !hosts.isSameEngine(own.engine().settings.address(), address));
+    }
+    if (all.isEmpty()) {
+      throw new EngineException(
+          "no such engine of this node has a model %s; `rhizome engine ls` lists them, and --on selects another node"
+              .formatted(Excerpt.of(model)));
+    }
+    List<EngineWeights.Own> chosen =
+        all.size() == 1
+            ? all
+            : all.stream().filter(own -> weightsProblems.fault(own).isPresent()).toList();
+    if (chosen.size() != 1) {
+      throw new EngineException(
+          "several engines have %s; name one with --engine: %s"
+              .formatted(
+                  Excerpt.of(model),
+                  EngineOutages.join(all.stream().map(EngineWeights.Own::url).toList())));
+    }
+    return chosen.get(0);
   }
 
   /** The attached engines, for operators. */
@@ -229,18 +296,24 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     return statuses.faults();
   }
 
-  /** Returns a problem for each name under which engines have different weights. */
+  /** Returns a problem for each name that keeps an engine of this node apart. */
   List<Problem> weightsProblems() {
-    return weights.problems(advertiser.models());
+    return weightsProblems.of(advertiser.models());
   }
 
   @Override
-  public SortedSet<NodeId> embedders(String model) {
-    return weights.embedders(model);
+  public SortedSet<NodeId> eligibleHolders(String model, boolean embeds) {
+    return weights.eligibleHolders(model, embeds, advertiser.models());
+  }
+
+  @Override
+  public String keptWeights(String model) {
+    return weights.of(model).header();
   }
 
   /**
-   * Sets the callback for a new engine and the first request after a pause, which need a tick soon.
+   * Sets the callback for the events that need a tick soon: a new engine, a decision on weights,
+   * and the first request after a pause.
    */
   public void onUse(Runnable callback) {
     onUse = callback;

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  */
 final class EngineRouter {
   private final EngineOffers offers;
-  private final EngineWeights weights;
+  private final WeightsGate.Factory gates;
   private final EngineAdvertiser advertiser;
   private final EngineHosts hosts;
   private final TenantIsolation isolation;
@@ -39,7 +39,7 @@ final class EngineRouter {
 
   EngineRouter(
       EngineOffers offers,
-      EngineWeights weights,
+      WeightsGate.Factory gates,
       EngineAdvertiser advertiser,
       EngineHosts hosts,
       TenantIsolation isolation,
@@ -47,7 +47,7 @@ final class EngineRouter {
       Supplier<MembershipView> membership,
       Runnable onSend) {
     this.offers = offers;
-    this.weights = weights;
+    this.gates = gates;
     this.advertiser = advertiser;
     this.hosts = hosts;
     this.isolation = isolation;
@@ -61,8 +61,7 @@ final class EngineRouter {
     List<Offer> allowed = new ArrayList<>();
     EngineFailure refusal = EngineFailure.noEngine(model);
     for (Offer offer : offers.of(model)) {
-      Optional<String> objection =
-          objectionToSite(offer, requester).or(() -> objectionToWeights(model, offer, request));
+      Optional<String> objection = objectionToSite(offer, requester);
       if (objection.isEmpty()) {
         allowed.add(offer);
       } else {
@@ -72,7 +71,13 @@ final class EngineRouter {
     if (allowed.isEmpty()) {
       return refusal.report(reply);
     }
-    return callAsTenant(model, allowed, request, requester, reply);
+    return gates
+        .create(
+            model,
+            request,
+            reply,
+            (fit, answer) -> callAsTenant(model, fit, request, requester, answer))
+        .start(allowed);
   }
 
   /** Edits a request for its tenant and sends it, off the event loops if its body is large. */
@@ -96,17 +101,6 @@ final class EngineRouter {
       return EngineFailure.noMemory().report(reply);
     }
     return call;
-  }
-
-  private Optional<String> objectionToWeights(String model, Offer offer, EngineRequest request) {
-    return EnginePaths.embeds(request)
-        ? weights
-            .inPlaceOf(model, offer.model().origin())
-            .map(
-                chosen ->
-                    "embeddings of '%s' stay with the weights %s, and the engine has %s; `rhizome status` says more"
-                        .formatted(model, chosen, offer.model().weights()))
-        : Optional.empty();
   }
 
   private Optional<String> objectionToSite(Offer offer, Requester requester) {

@@ -17,6 +17,10 @@ import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
 import io.rhizome.v1.PreferEnginesRequest;
 import io.rhizome.v1.PreferEnginesResponse;
+import io.rhizome.v1.RenameEngineModelRequest;
+import io.rhizome.v1.RenameEngineModelResponse;
+import io.rhizome.v1.UseEngineModelRequest;
+import io.rhizome.v1.UseEngineModelResponse;
 import java.util.concurrent.Callable;
 
 /** {@code rhizome.v1.EngineService}. May block. */
@@ -73,6 +77,28 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
   }
 
   @Override
+  public void useEngineModel(
+      UseEngineModelRequest request, StreamObserver<UseEngineModelResponse> observer) {
+    answer(
+        observer,
+        () ->
+            UseEngineModelResponse.newBuilder()
+                .setUrl(engines.use(request.getModel(), request.getUrl()))
+                .build());
+  }
+
+  @Override
+  public void renameEngineModel(
+      RenameEngineModelRequest request, StreamObserver<RenameEngineModelResponse> observer) {
+    answer(
+        observer,
+        () ->
+            RenameEngineModelResponse.newBuilder()
+                .setUrl(engines.rename(request.getModel(), request.getUrl(), request.getName()))
+                .build());
+  }
+
+  @Override
   public void listEngines(
       ListEnginesRequest request, StreamObserver<ListEnginesResponse> observer) {
     ListEnginesResponse.Builder response =
@@ -120,6 +146,7 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
               .setQuantization(model.footprint().quantization())
               .setMemoryBytes(model.footprint().memoryBytes())
               .setGpuBytes(model.footprint().gpuBytes())
+              .setKeptApart(model.keptApart())
               .setHidden(model.hidden()));
     }
     return message.build();

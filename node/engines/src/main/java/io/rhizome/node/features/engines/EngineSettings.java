@@ -5,6 +5,7 @@ import io.rhizome.node.base.config.EngineEntry;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.features.engines.http.EngineAddress;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,6 +42,19 @@ record EngineSettings(
   boolean offers(String meshName) {
     return scope.only().isEmpty()
         || scope.only().stream().map(this::meshName).anyMatch(meshName::equals);
+  }
+
+  /**
+   * Returns these settings with another name for the model that the engine calls {@code ownName}.
+   */
+  EngineSettings withName(String name, String ownName) {
+    String before = meshName(ownName);
+    SortedMap<String, String> renamed = new TreeMap<>(names);
+    renamed.values().removeIf(ownName::equals);
+    renamed.put(name, ownName);
+    List<String> only =
+        scope.only().stream().map(each -> meshName(each).equals(before) ? ownName : each).toList();
+    return new EngineSettings(address, renamed, site, key, new EngineScope(only, scope.paths()));
   }
 
   /** The name in the mesh of a model that the engine calls {@code ownName}. */

@@ -32,12 +32,14 @@ public record EngineStatus(
    *
    * @param name in the mesh
    * @param hidden why the node does not offer it to the mesh; empty if it does
+   * @param keptApart how it differs from its name's weights or vectors; empty if it does not
    * @param tokensPerSecond the remembered speed of its answers; 0 if none was timed
    */
   public record Model(
       String name,
       EngineModel model,
       String hidden,
+      String keptApart,
       double tokensPerSecond,
       ModelFootprint footprint) {}
 }

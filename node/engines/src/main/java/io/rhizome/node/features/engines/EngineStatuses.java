@@ -14,6 +14,7 @@ final class EngineStatuses {
   private final EngineOffers offers;
   private final EngineAdvertiser advertiser;
   private final EngineValidator validator;
+  private final WeightsProblems weights;
   private final Supplier<MembershipView> membership;
 
   EngineStatuses(
@@ -21,11 +22,13 @@ final class EngineStatuses {
       EngineOffers offers,
       EngineAdvertiser advertiser,
       EngineValidator validator,
+      WeightsProblems weights,
       Supplier<MembershipView> membership) {
     this.store = store;
     this.offers = offers;
     this.advertiser = advertiser;
     this.validator = validator;
+    this.weights = weights;
     this.membership = membership;
   }
 
@@ -44,6 +47,9 @@ final class EngineStatuses {
                         model,
                         advertiser.hidden(
                             engine, advertiser.residency(engine, name, model, members), members),
+                        engine.settings.offers(name)
+                            ? weights.fault(new EngineWeights.Own(name, engine, model)).orElse("")
+                            : "",
                         engine.forecaster.tokensPerSecond(model),
                         ModelFootprint.of(report.details().get(model.ownName())))));
     return new EngineStatus(

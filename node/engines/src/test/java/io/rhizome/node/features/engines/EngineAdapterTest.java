@@ -16,6 +16,7 @@ import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
@@ -178,6 +179,8 @@ class EngineAdapterTest {
             new ParserThreads(loops, Runnable::run),
             () -> members,
             Stream::empty,
+            new Decisions(StateDirectory.open(dir), Runnable::run),
+            node -> false,
             () -> "10.0.0.2",
             held -> {},
             List::of,

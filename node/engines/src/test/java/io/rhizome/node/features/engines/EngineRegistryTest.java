@@ -17,12 +17,11 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
-import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Requester;
-import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.features.engines.http.EngineAddress;
 import io.rhizome.node.features.engines.probe.EngineHealth;
@@ -96,6 +95,8 @@ class EngineRegistryTest {
                 new ParserThreads(LOOPS, Runnable::run),
                 () -> members,
                 Stream::empty,
+                new Decisions(StateDirectory.open(dir), Runnable::run),
+                node -> false,
                 () -> "10.0.0.2",
                 held -> {},
                 () -> gpus,
@@ -319,87 +320,10 @@ class EngineRegistryTest {
     return server;
   }
 
-  private static String embed(EngineRegistry engines) throws InterruptedException {
-    return ask(engines, "/v1/embeddings", FakeRequester.ANONYMOUS, "hi");
-  }
-
-  @Test
-  void keepsEmbeddingsWithTheOlderWeightsAlsoWhileTheirEngineIsDown() throws Exception {
-    EngineRegistry engines = engines();
-    attachOllama(engines, '1', 200);
-    ScriptedServer older = attachOllama(engines, '2', 100);
-
-    assertThat(embed(engines)).isEqualTo("chunk weights 2");
-    assertThat(engines.weightsProblems())
-        .singleElement()
-        .satisfies(
-            problem ->
-                assertThat(problem.summary())
-                    .contains(
-                        "ollama:2222222222222222 (used for embeddings) at " + older.address()));
-
-    older.close();
-    await().until(() -> tickAndListFaults(engines).size() == 1);
-    assertThat(embed(engines)).startsWith("REFUSED embeddings of 'llama3.2-3b' stay with");
-    assertThat(ask(engines, "hi")).isEqualTo("chunk weights 1");
-    assertThat(EngineResidency.weights(engines.models().get(0)))
-        .hasValueSatisfying(weights -> assertThat(weights.digest()).startsWith("2222"));
-  }
-
   private List<EngineOutages.Fault> tickAndListFaults(EngineRegistry engines) {
     nowNanos.addAndGet(EngineHealth.PERIOD_NANOS);
     engines.tick();
     return engines.faults();
-  }
-
-  @Test
-  void leavesEmbeddingsToAPeerWithOlderWeightsUntilBothHaveTheSame() throws Exception {
-    EngineRegistry engines = engines();
-    attachOllama(engines, '1', 200);
-    members = membersWith(List.of(EngineResidency.asAway(ofPeer('2'))));
-    engines.tick();
-
-    assertThat(embed(engines)).startsWith("REFUSED");
-    assertThat(engines.embedders("llama3.2-3b")).containsExactly(LOWER);
-    assertThat(engines.weightsProblems().get(0).summary())
-        .endsWith("(used for embeddings) at first");
-
-    members = membersWith(List.of(ofPeer('1')));
-    engines.tick();
-    assertThat(embed(engines)).isEqualTo("chunk weights 1");
-    assertThat(engines.weightsProblems()).isEmpty();
-  }
-
-  @Test
-  void onlyNotesMlxBesideGgufButKeepsTheirEmbeddingsApart() throws Exception {
-    EngineRegistry engines = engines();
-    attach(engines, ollama('1', 200, ",\"details\":{\"runner\":\"mlx\"}", new AtomicBoolean()));
-    members = membersWith(List.of(ofPeer('2')));
-    engines.tick();
-
-    assertThat(ask(engines, "hi")).isEqualTo("chunk weights 1");
-    assertThat(embed(engines)).startsWith("REFUSED");
-    assertThat(engines.weightsProblems())
-        .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.severity().label()).isEqualTo("info");
-              assertThat(problem.summary()).contains("as MLX on some machines", "ollama-mlx:1111");
-            });
-
-    // A node of 0.5 does not say that its weights are for MLX.
-    members = membersWith(List.of(ofPeer('1')));
-    engines.tick();
-    assertThat(engines.weightsProblems()).isEmpty();
-  }
-
-  private static Residency ofPeer(char digit) {
-    Weights weights = new Weights(Weights.Source.OLLAMA, String.valueOf(digit).repeat(16));
-    return EngineResidency.of(
-        "llama3.2-3b",
-        "",
-        "far",
-        EngineModel.named("m").withOrigin(new ModelOrigin(weights, 100, "")));
   }
 
   @Test

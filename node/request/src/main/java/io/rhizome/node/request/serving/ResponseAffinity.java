@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import java.util.HashMap;
+import java.util.Map;
+import io.rhizome.node.core.engines.NameWeights;
+import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -12,35 +16,51 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Steers a request that names a stored response to the node whose engine keeps it, and embeddings
- * to the nodes with the chosen weights.
+ * Steers a request to the nodes with its name's weights, and one that names a stored response to
+ * the node whose engine keeps it.
  */
 final class ResponseAffinity {
   private ResponseAffinity() {}
 
+  /** Returns the message with the entry node's decisions on its name, which holders obey. */
+  static EngineRequest withKeptWeights(InboundStream inbound, AttachedEngines engines) {
+    EngineRequest message = inbound.message();
+    String kept = inbound.request().isEntering() ? engines.keptWeights(inbound.request().model()) : "";
+    if (kept.isEmpty()) {
+      return message;
+    }
+    Map<String, String> headers = new HashMap<>(message.headers());
+    headers.put(NameWeights.HEADER, kept);
+    return new EngineRequest(message.method(), message.path(), headers, message.body());
+  }
+
   /**
-   * Returns the request with only that node as its holder. If the engine has left the mesh, any
-   * engine may answer: it reports the id as unknown, unless it needs no state.
+   * Returns the request with only those nodes as its holders. A part of a shared request stays with
+   * the holder that it has. If the engine of a stored response has left the mesh, another may
+   * answer: it reports the id as unknown, unless it needs no state.
    */
   static Request apply(InboundStream inbound, MembershipView members, AttachedEngines engines) {
     Request request = inbound.request();
-    if (request.isEntering() && EnginePaths.embeds(inbound.message())) {
-      return request.withPath(request.path().withOnly(engines.embedders(request.model())));
+    if (!request.isEntering() || !request.path().only().isEmpty()) {
+      return request;
     }
-    return request.isEntering()
-        ? ResponseOrigin.inRequest(inbound.message())
-            .map(origin -> apply(request, origin, members))
-            .orElse(request)
-        : request;
+    SortedSet<NodeId> only =
+        ResponseOrigin.inRequest(inbound.message())
+            .map(origin -> keepers(request, origin, members))
+            .filter(keepers -> !keepers.isEmpty())
+            .orElseGet(
+                () ->
+                    engines.eligibleHolders(request.model(), EnginePaths.embeds(inbound.message())));
+    return only.isEmpty() ? request : request.withPath(request.path().withOnly(only));
   }
 
-  private static Request apply(Request request, ResponseOrigin origin, MembershipView members) {
+  private static SortedSet<NodeId> keepers(Request request, ResponseOrigin origin, MembershipView members) {
     SortedSet<NodeId> keepers = new TreeSet<>();
     for (Member member : members.members().values()) {
       if (origin.isAt(member, request.model())) {
         keepers.add(member.id());
       }
     }
-    return request.withPath(request.path().withOnly(keepers));
+    return keepers;
   }
 }

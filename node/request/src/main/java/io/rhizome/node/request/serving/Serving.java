@@ -341,7 +341,7 @@ public final class Serving {
     RouteLimits limits = limits(inbound.request());
     InboundStream limited =
         new InboundStream(
-            inbound.message(),
+            ResponseAffinity.withKeptWeights(inbound, engines),
             applyLimits(ResponseAffinity.apply(inbound, membership.get(), engines), limits),
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),

@@ -71,15 +71,8 @@ final class Sharing {
     if (!ShareHolders.mayGain(request, view)) {
       return Optional.empty();
     }
-    // Equal sizes or equal directories do not prove equal weights.
     Function<NodeId, Optional<?>> weights =
-        holder ->
-            serving
-                .weights(holder, request.model())
-                .filter(
-                    named ->
-                        named.source() != Weights.Source.GGUF
-                            && named.source() != Weights.Source.DIRECTORY);
+        holder -> serving.weights(holder, request.model()).filter(Weights::isExact);
     return ShareHolders.of(
         request,
         view,
@@ -206,6 +199,11 @@ final class Sharing {
     @Override
     public ClusterView view() {
       return serving.view(row);
+    }
+
+    @Override
+    public String nameOf(NodeId holder) {
+      return node.view().nameOf(holder);
     }
 
     @Override

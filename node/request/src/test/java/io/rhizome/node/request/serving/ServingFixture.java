@@ -125,7 +125,7 @@ final class ServingFixture {
   final ClusterViewBuilder view;
   final Serving serving;
   final ReadyModels models = new Held();
-  private final VirtualTimers timers = new VirtualTimers();
+  final VirtualTimers timers = new VirtualTimers();
   private final SortedMap<NodeId, Member> members = new TreeMap<>();
   private final List<Residency> here = new ArrayList<>();
   private long changes = 1;

@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.NameWeights;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.features.engines.probe.EngineInspector;
 import io.rhizome.node.features.engines.probe.EnginePage;
@@ -159,6 +160,7 @@ public final class EngineHttp implements AutoCloseable {
   private static boolean isForwarded(String name, String value) {
     return !CONNECTION_HEADERS.contains(name)
         && !name.equals(EngineRequest.INSIST)
+        && !name.equals(NameWeights.HEADER)
         && HttpHeaderValidationUtil.validateToken(name) < 0
         && HttpHeaderValidationUtil.validateValidHeaderValue(value) < 0;
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.share;
 
+import org.jspecify.annotations.Nullable;
+import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
@@ -44,6 +46,9 @@ public final class SharedRun implements PartCall.Listener {
     /** Returns the current view, for a request of one row. */
     ClusterView view();
 
+    /** Returns the name with which a node signs its answers. */
+    String nameOf(NodeId holder);
+
     /**
      * Sends a part as an ordinary request.
      *
@@ -71,6 +76,10 @@ public final class SharedRun implements PartCall.Listener {
   private final long startedNanos;
   private long healthyNanos;
   private int rejections;
+
+  /** The weights that the answers so far have named. */
+  private @Nullable String weights;
+
   private Cancellable timer = () -> {};
 
   /**
@@ -169,6 +178,18 @@ public final class SharedRun implements PartCall.Listener {
       addFailure(part, new ServingError(ErrorCode.UNSUITABLE, "its weights have changed"));
       return;
     }
+    String servedBy = answer.headers().get(StreamReply.SERVED_BY);
+    if (servedBy != null && !servedBy.equals(port.nameOf(part.holder()))) {
+      addFailure(part, new ServingError(ErrorCode.UNSUITABLE, servedBy + " answered in its place"));
+      return;
+    }
+    // Gossip tells of new weights later than an answer does. Nodes of 0.6 name none.
+    String named = answer.headers().get(StreamReply.WEIGHTS);
+    if (named != null && weights != null && !named.equals(weights)) {
+      giveUp("its parts were answered by different weights");
+      return;
+    }
+    weights = named == null ? weights : named;
     answers.put(part, answer);
     cancel(plan.onAnswer(port.view().nowNanos(), part));
     if (plan.isComplete()) {
