@@ -64,8 +64,10 @@ public final class FreeMemory {
    * @param usedHeapBytes the part that is already taken
    */
   long reserveBytes(long maxHeapBytes, long usedHeapBytes) {
-    long all = Math.min(maxHeapBytes + maxHeapBytes / 2, totalBytes() / RESERVE_DIVISOR);
-    return Math.max(all / LEAST_RESERVE_DIVISOR, all - usedHeapBytes);
+    long total = totalBytes();
+    long all = Math.min(maxHeapBytes + maxHeapBytes / 2, total / RESERVE_DIVISOR);
+    // If memory is not measured, the used heap is not part of any measurement.
+    return total == UNLIMITED ? all : Math.max(all / LEAST_RESERVE_DIVISOR, all - usedHeapBytes);
   }
 
   /**

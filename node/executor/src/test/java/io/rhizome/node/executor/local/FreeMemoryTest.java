@@ -108,6 +108,13 @@ class FreeMemoryTest {
   }
 
   @Test
+  void theReserveIsConstantIfTheSystemReportsNoMemory() {
+    FreeMemory unknown = new FreeMemory(root.resolve("none"), root.resolve("none"));
+
+    assertThat(unknown.reserveBytes(256 * MIB, 24 * MIB)).isEqualTo(384 * MIB);
+  }
+
+  @Test
   void aModelMustLeaveHalfOfTheReserveUnlessItIsTiny() {
     assertThat(memory.lackingBytes(model(800 * MIB), 360 * MIB)).isEqualTo(36 * MIB);
     assertThatThrownBy(() -> memory.requireFor(model(800 * MIB), 360 * MIB))
