@@ -26,7 +26,7 @@ final class CrowdedRow implements ServeRow {
   private static final long MODEL_BYTES = 17L << 20;
 
   /** The memory of a node without models, including its reserve for requests. */
-  private static final long NODE_BYTES = 320L << 20;
+  private static final long NODE_BYTES = 512L << 20;
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final Duration REFERENCE_TIME = Duration.ofSeconds(20);
