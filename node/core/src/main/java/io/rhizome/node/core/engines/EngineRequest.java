@@ -31,6 +31,9 @@ public record EngineRequest(String method, String path, Map<String, String> head
   /** The value of {@link #INSIST} once no engine has read the whole prompt. */
   private static final String FULLY = "fully";
 
+  /** The header with the salt of the tenant's prompt cache. The engine's node sets it. */
+  public static final String CACHE_SALT = "rhizome-cache-salt";
+
   /** The query of a request for the rest of an answer. */
   public static final String CONTINUE_QUERY = "?_method=continue";
 

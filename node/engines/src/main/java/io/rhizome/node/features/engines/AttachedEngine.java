@@ -22,6 +22,7 @@ import io.rhizome.node.features.engines.probe.EngineReport;
 import io.rhizome.node.features.engines.probe.EngineState;
 import io.rhizome.node.features.engines.queue.EngineQueue;
 import io.rhizome.node.features.engines.queue.ProgressWatch;
+import io.rhizome.node.features.engines.tenants.PromptCaches;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -74,6 +76,7 @@ final class AttachedEngine {
   /** What is known of an Ollama's contexts, by the same names. */
   private final Map<String, OllamaContexts> contexts = new ConcurrentHashMap<>();
 
+  private final Map<String, PromptCaches> promptCaches = new ConcurrentHashMap<>();
   private final PrefixIndex prefixes = new PrefixIndex();
 
   /** The number of this node's requests at the engine. */
@@ -300,6 +303,11 @@ final class AttachedEngine {
         .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
     caches.keySet().retainAll(served);
     contexts.keySet().retainAll(served);
+    if (report.state() == EngineState.READY) {
+      promptCaches
+          .keySet()
+          .retainAll(served); // An engine that was only silent has kept its caches.
+    }
     if (served.isEmpty()) {
       turnProbes.forget();
     }
@@ -412,6 +420,12 @@ final class AttachedEngine {
       EngineListener reply) {
     // Any loop may admit a waiting request. Its tokens must still arrive on the loop of its client.
     EventLoop loop = http.currentLoop();
+    PromptCaches separate =
+        promptCaches.computeIfAbsent(model.ownName(), name -> new PromptCaches());
+    // Only a server that the node started for a GGUF model is never probed for its kind.
+    EngineKind kind = Objects.requireNonNullElse(known.report().kind(), EngineKind.LLAMA_CPP);
+    BiFunction<EngineRequest, EngineListener, StreamHandle> direct =
+        (sent, answer) -> sendNow(loop, sent, answer);
     return queues
         .computeIfAbsent(
             model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
@@ -421,7 +435,7 @@ final class AttachedEngine {
             requester,
             queued ->
                 turn.start(
-                    (sent, answer) -> sendNow(loop, sent, answer),
+                    (sent, answer) -> separate.send(kind, model, sent, requester, direct, answer),
                     forecaster.follow(model, requester.prompt(), queued)),
             reply);
   }

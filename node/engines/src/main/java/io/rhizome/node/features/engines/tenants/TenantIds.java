@@ -99,6 +99,13 @@ final class TenantIds {
     return 1 + Math.floorMod(hash, id == (int) id ? Integer.MAX_VALUE : Long.MAX_VALUE);
   }
 
+  /**
+   * Returns the salt of the tenant's prompt cache, for a salt of the client's that may be empty.
+   */
+  String salt(String own) {
+    return HexFormat.of().formatHex(mac(keys.get(0), "salt", own.getBytes(UTF_8)));
+  }
+
   private static String type(String id) {
     Matcher type = TYPE.matcher(id);
     return type.lookingAt() ? type.group() : "";

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.engines.tenants;
 
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -17,11 +18,15 @@ import java.util.stream.Stream;
 /**
  * Separates the tenants of an engine, which sees them all as one client. {@link TenantRequest}
  * edits their requests, and {@link ResponseIdFilter} the answers that the engine may store.
- * Requests without a tenant pass unchanged. Thread-safe; does not block.
+ * Requests without a tenant keep all but the salts of a prompt cache. Thread-safe; does not block.
  */
 public final class TenantIsolation {
   /** Conversations outlast this many rotations of the mesh key, unless the node restarts. */
   private static final int MAX_EARLIER_KEYS = 3;
+
+  /** Finds the fields with a salt, also if a letter of their names is escaped. */
+  private static final WordSearch SALT =
+      new WordSearch("cache_salt", "extra_key", "\\u005", "\\u006", "\\u007");
 
   private final Supplier<Bytes> meshKey;
   private List<Bytes> keys = List.of();
@@ -40,19 +45,22 @@ public final class TenantIsolation {
       Requester requester,
       EngineListener reply,
       BiFunction<EngineRequest, EngineListener, StreamHandle> send) {
-    if (requester.tenant().isEmpty()) {
+    boolean anonymous = requester.tenant().isEmpty();
+    if (anonymous
+        && !request.headers().containsKey(EngineRequest.CACHE_SALT)
+        && !SALT.isIn(request.body())) {
       return send.apply(request, reply);
     }
     TenantRequest own =
         new TenantRequest(request, requester, new TenantIds(keys(), requester.tenant()));
-    if (own.namesForeignResponse()) {
+    if (!anonymous && own.namesForeignResponse()) {
       String why = "the path's id is not a response of tenant '%s'".formatted(requester.tenant());
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, ResponseOrigin.notFound(why))
           .report(reply);
     }
     EngineRequest edited;
     try {
-      edited = own.edit();
+      edited = anonymous ? own.editSalts() : own.edit();
     } catch (MalformedException e) {
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, String.valueOf(e.getMessage()), 0)
           .report(reply);
@@ -60,7 +68,7 @@ public final class TenantIsolation {
     if (!edited.sharesBodyWith(request) && !requester.reserve(edited.body().length)) {
       return EngineFailure.noMemory().report(reply);
     }
-    if (!request.path().startsWith("/v1/responses")) {
+    if (anonymous || !request.path().startsWith("/v1/responses")) {
       return send.apply(edited, reply);
     }
     return new FilteredReply(reply, ResponseIdFilter.ALL_IDS, own::tenantId)

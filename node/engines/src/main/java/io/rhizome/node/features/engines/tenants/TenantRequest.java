@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
 
 /**
  * Edits a tenant's request so that it reaches no state that others have in the engine: their
- * conversations and sequences, the way in which the model is loaded, and weights that the tenant
- * may not use. Each occurrence of a field is treated, because engines differ in which one they
- * read.
+ * conversations, sequences and cached prompts, the way in which the model is loaded, and weights
+ * that the tenant may not use. Each occurrence of a field is treated, because engines differ in
+ * which one they read.
  */
 final class TenantRequest {
   /** Bounds the work and the growth of a body. A long agent's session has a few thousand items. */
@@ -78,6 +78,9 @@ final class TenantRequest {
 
   private int idCount;
 
+  /** The client's own salt, by which it may divide its tenant's cache further. */
+  private String salt = "";
+
   TenantRequest(EngineRequest request, Requester requester, TenantIds ids) {
     this.request = request;
     this.requester = requester;
@@ -92,13 +95,11 @@ final class TenantRequest {
           "field 'keep_alive' is 0, but tenant '%s' may not unload a model that others share; run `ollama stop` on the engine's machine"
               .formatted(requester.tenant()));
     }
-    boolean tensors = request.path().startsWith("/v2/") || request.path().startsWith("/v1/models/");
+    boolean tensors = isForTensors();
     byte[] body = request.body();
     int jsonBytes = tensors ? jsonBytes() : body.length;
-    if (jsonBytes == 0
-        || (!tensors
-            && FormRequestBody.isForm(request.headers().getOrDefault("content-type", "")))) {
-      return new EngineRequest(request.method(), path(), request.headers(), body);
+    if (jsonBytes == 0 || (!tensors && isForm())) {
+      return new EngineRequest(request.method(), path(), headersWithoutSalt(), body);
     }
     byte[] edited;
     try (JsonEditor json = new JsonEditor(body, jsonBytes)) {
@@ -113,9 +114,56 @@ final class TenantRequest {
     } catch (IOException e) {
       throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
     }
-    Map<String, String> headers = new HashMap<>(request.headers());
+    Map<String, String> headers = headersWithoutSalt();
+    if (!tensors) {
+      headers.put(EngineRequest.CACHE_SALT, ids.salt(salt));
+    }
     headers.replace(JSON_BYTES, Integer.toString(jsonBytes + edited.length - body.length));
     return new EngineRequest(request.method(), path(), headers, edited);
+  }
+
+  /**
+   * Returns the request of a caller without a tenant, who may not choose a tenant's salt either.
+   */
+  EngineRequest editSalts() throws MalformedException {
+    byte[] body = request.body();
+    if (body.length > 0 && !isForTensors() && !isForm()) {
+      try (JsonEditor json = new JsonEditor(body, body.length)) {
+        json.forEachMember(name -> editSalt(json, name));
+        body = json.result();
+      } catch (IOException e) {
+        throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      }
+    }
+    return new EngineRequest(request.method(), request.path(), headersWithoutSalt(), body);
+  }
+
+  /** SGLang joins the two fields to one salt, and also takes a list of them for a batch. */
+  private void editSalt(JsonEditor json, String name) throws IOException, MalformedException {
+    if (name.equals("cache_salt") || name.equals("extra_key")) {
+      json.forEachElement(
+          () -> {
+            countId();
+            if (json.token() == JsonToken.VALUE_STRING) {
+              salt = name.equals("cache_salt") ? json.text() : salt;
+              json.replace('"' + ids.salt(json.text()) + '"');
+            }
+          });
+    }
+  }
+
+  private Map<String, String> headersWithoutSalt() {
+    Map<String, String> headers = new HashMap<>(request.headers());
+    headers.remove(EngineRequest.CACHE_SALT);
+    return headers;
+  }
+
+  private boolean isForTensors() {
+    return request.path().startsWith("/v2/") || request.path().startsWith("/v1/models/");
+  }
+
+  private boolean isForm() {
+    return FormRequestBody.isForm(request.headers().getOrDefault("content-type", ""));
   }
 
   /**
@@ -210,9 +258,7 @@ final class TenantRequest {
           throw new MalformedException(
               "field '%s' refers to state that all tenants of the engine share; remove it"
                   .formatted(name));
-      default -> {
-        // The field concerns only this request.
-      }
+      default -> editSalt(json, name);
     }
   }
 
