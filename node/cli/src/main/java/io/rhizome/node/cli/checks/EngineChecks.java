@@ -8,6 +8,7 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.features.engines.EngineFile;
 import io.rhizome.node.features.engines.EngineSearch;
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.Urls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -91,11 +92,7 @@ final class EngineChecks {
    */
   private static CheckResult ask(String url) {
     URI address = URI.create(url.replaceFirst("(/v1)?/?$", "") + "/v1/models");
-    String named =
-        address.getScheme()
-            + "://"
-            + address.getHost()
-            + (address.getPort() < 0 ? "" : ":" + address.getPort());
+    String named = address.getScheme() + "://" + Urls.authority(address).orElseThrow();
     String remedy =
         "start it, and let it listen at that address; or detach it with `rhizome engine rm`";
     try {
@@ -112,7 +109,10 @@ final class EngineChecks {
         http.disconnect();
       }
     } catch (IOException e) {
-      return CheckResult.warning(CHECK, named + " does not answer: " + e.getMessage(), remedy);
+      return CheckResult.warning(
+          CHECK,
+          named + " does not answer: " + Urls.withoutLogins(String.valueOf(e.getMessage())),
+          remedy);
     }
   }
 }

@@ -73,7 +73,8 @@ final class EngineAddCommand implements Callable<Integer> {
   @Option(
       names = "--key-file",
       paramLabel = "FILE",
-      description = "A file with the engine's API key. The node stores the key.")
+      description =
+          "A file with the engine's API key, or with Basic USER:PASSWORD. The node stores it.")
   @Nullable Path keyFile;
 
   @Override

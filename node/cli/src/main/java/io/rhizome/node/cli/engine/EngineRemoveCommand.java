@@ -5,6 +5,7 @@ import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.text.Urls;
 import io.rhizome.v1.DetachEngineRequest;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -34,7 +35,9 @@ final class EngineRemoveCommand implements Callable<Integer> {
           client
               .engines(operator)
               .detachEngine(DetachEngineRequest.newBuilder().setUrl(url).build());
-      spec.commandLine().getOut().println("detached " + url + " from " + client.name());
+      spec.commandLine()
+          .getOut()
+          .println("detached " + Urls.withoutLogins(url) + " from " + client.name());
       return 0;
     }
   }

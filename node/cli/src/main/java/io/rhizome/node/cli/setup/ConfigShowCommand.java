@@ -8,7 +8,6 @@ import io.rhizome.node.cli.output.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,7 +19,6 @@ import picocli.CommandLine.Spec;
     name = "show",
     description = "Show each setting's value and source: default, file, environment or flag.")
 final class ConfigShowCommand implements Callable<Integer> {
-  private static final Pattern URL_USER = Pattern.compile("(?<=:)//[^/]*@");
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -43,24 +41,19 @@ final class ConfigShowCommand implements Callable<Integer> {
     Table table = new Table("KEY", "VALUE", "FROM");
     for (ConfigReport.Value value : report.values()) {
       String place = value.place().isEmpty() ? "default" : value.place();
-      table.row(value.key(), shown(value.text()), shown(place));
+      table.row(value.key(), value.text(), place);
     }
     table.print(out);
     return 0;
-  }
-
-  /** Removes user and password from a URL. */
-  private static String shown(String text) {
-    return URL_USER.matcher(text).replaceAll("//***@");
   }
 
   private static ObjectNode keys(ConfigReport report) {
     ObjectNode keys = Json.MAPPER.createObjectNode();
     for (ConfigReport.Value value : report.values()) {
       keys.putObject(value.key())
-          .put("value", shown(value.text()))
+          .put("value", value.text())
           .put("origin", value.origin())
-          .put("place", shown(value.place()));
+          .put("place", value.place());
     }
     return keys;
   }

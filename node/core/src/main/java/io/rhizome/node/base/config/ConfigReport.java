@@ -2,6 +2,7 @@
 package io.rhizome.node.base.config;
 
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.Urls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -68,7 +69,7 @@ public record ConfigReport(
                 entry ->
                     new Value(
                         entry.getKey(),
-                        entry.getValue().text(),
+                        Urls.withoutLogins(entry.getValue().text()),
                         entry.getValue().origin().toString(),
                         entry.getValue().place()))
             .toList();

@@ -2,6 +2,7 @@
 package io.rhizome.node.base.config;
 
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.Urls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -38,7 +39,8 @@ public record EngineEntry(String url, String site, List<String> only, List<Strin
   static EngineEntry parse(String text) {
     String[] words = text.split("\\s+", -1);
     if (Settings.parseUrl(words[0]) == null) {
-      throw new IllegalArgumentException(Excerpt.of(words[0]) + " is not a URL");
+      throw new IllegalArgumentException(
+          Excerpt.of(Urls.withoutLogins(words[0])) + " is not a URL");
     }
     String site = "";
     List<String> only = new ArrayList<>();

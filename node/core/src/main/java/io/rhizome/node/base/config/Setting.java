@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.config;
 
+import io.rhizome.text.Urls;
 import java.util.Locale;
 
 /**
@@ -34,7 +35,8 @@ record Setting(String text, String where, boolean list, Origin origin) {
   }
 
   static Setting fromFlag(String key, String text) {
-    return new Setting(text, "--set " + key + "=" + text + ": ", false, Origin.FLAG);
+    return new Setting(
+        text, "--set " + key + "=" + Urls.withoutLogins(text) + ": ", false, Origin.FLAG);
   }
 
   static Setting absent(String text) {

@@ -6,6 +6,7 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.text.Durations;
 import io.rhizome.text.Printable;
 import io.rhizome.text.Suggestions;
+import io.rhizome.text.Urls;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -265,7 +266,7 @@ final class Settings {
     try {
       URI url = new URI(text);
       boolean http = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
-      return http && url.getHost() != null ? text : null;
+      return http && Urls.authority(url).isPresent() ? text : null;
     } catch (URISyntaxException e) {
       return null;
     }
@@ -305,11 +306,17 @@ final class Settings {
   List<EngineEntry> engines(String key) {
     String expected = "a list of URLs of engines such as http://127.0.0.1:11434";
     List<EngineEntry> entries = new ArrayList<>();
-    for (String text : texts(key, any -> true, expected)) {
+    List<String> texts = texts(key, any -> true, expected);
+    for (String text : texts) {
       try {
         entries.add(EngineEntry.parse(text));
       } catch (IllegalArgumentException e) {
-        problem(key, "'" + key + "' must be " + expected + ": " + e.getMessage());
+        // A comma or a space in a password splits it, and the message may quote a part.
+        String why =
+            String.join(",", texts).matches(".*://[^/:]*:[^=]*@.*")
+                ? "percent-encode special characters in a password"
+                : e.getMessage();
+        problem(key, "'" + key + "' must be " + expected + ": " + why);
       }
     }
     return entries;
@@ -378,7 +385,7 @@ final class Settings {
 
   /** Records a problem, prefixed with the value's location. */
   void problem(Setting setting, String message) {
-    problems.add(setting.where() + message);
+    problems.add(setting.where() + Urls.withoutLogins(message));
   }
 
   /** Records a problem with a key's effective value. */

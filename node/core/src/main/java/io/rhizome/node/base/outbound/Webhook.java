@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.outbound;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.text.Urls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -18,7 +16,7 @@ import java.util.regex.Pattern;
  * the name of a secret that holds one. Absent texts are empty.
  */
 public record Webhook(String url, String urlSecret, String tokenSecret, String ca) {
-  private static final String BASIC = "Basic ";
+
   private static final Pattern TOKEN_IN_QUERY =
       Pattern.compile("(?i)[?&][\\w-]*(token|key|secret|sig|signature|auth)=");
 
@@ -65,14 +63,7 @@ public record Webhook(String url, String urlSecret, String tokenSecret, String c
         ca,
         tokenSecret.isEmpty()
             ? Map.of()
-            : Map.of("Authorization", authorization(secrets.read(tokenSecret))));
-  }
-
-  private static String authorization(String token) {
-    return token.startsWith(BASIC)
-        ? BASIC
-            + Base64.getEncoder().encodeToString(token.substring(BASIC.length()).getBytes(UTF_8))
-        : "Bearer " + token;
+            : Map.of("Authorization", Authorization.of(secrets.read(tokenSecret))));
   }
 
   /** Parses a webhook's URL; empty unless it is an HTTP URL without a user. */
@@ -80,7 +71,7 @@ public record Webhook(String url, String urlSecret, String tokenSecret, String c
     try {
       URI url = new URI(text);
       boolean http = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
-      return http && url.getHost() != null && url.getPort() <= 0xffff && url.getUserInfo() == null
+      return http && Urls.authority(url).filter(server -> server.login().isEmpty()).isPresent()
           ? Optional.of(url)
           : Optional.empty();
     } catch (URISyntaxException e) {

@@ -298,7 +298,6 @@ final class PipelineChecks {
       URI url = new URI(text);
       return (scheme.equals(url.getScheme()) || (scheme + "s").equals(url.getScheme()))
           && ServerAddress.of(url, 0).isPresent()
-          && (url.getHost() != null || !scheme.equals("http"))
           && url.getRawFragment() == null
           && (!scheme.equals("mqtt") || (url.getPath().length() <= 1 && url.getQuery() == null));
     } catch (URISyntaxException malformed) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.text.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +35,23 @@ class ConfigReportTest {
         .contains(
             new ConfigReport.Value("mesh.port", "7720", "environment", "RHIZOME_MESH_PORT"),
             new ConfigReport.Value("labels.gpu", "a100", "environment", "RHIZOME_LABELS_GPU"));
+  }
+
+  @Test
+  void showsNoPasswordOfAnEngine() throws Exception {
+    environment.put("RHIZOME_ENGINES", "http://crew:hunter@app_ollama_1:11434");
+    ConfigReport report = read("");
+
+    assertThat(report.config().engines()).hasSize(1);
+    assertThat(report.values().toString())
+        .contains("http://***@app_ollama_1:11434")
+        .doesNotContain("hunter");
+    for (String password :
+        List.of(
+            "hunter,hunter", "hunter hunter", "hunter/hunter", "hunter%" + "hunter".repeat(20))) {
+      environment.put("RHIZOME_ENGINES", "http://crew:" + password + "@ollama");
+      assertThat(read("").problems()).isNotEmpty().asString().doesNotContain("hunter");
+    }
   }
 
   @Test

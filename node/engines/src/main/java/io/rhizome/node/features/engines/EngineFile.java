@@ -14,7 +14,10 @@ import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Stores the engines that operators attached, as JSON. Only the node's user may read the file,
@@ -47,8 +50,18 @@ public final class EngineFile {
    */
   record Content(List<EngineSettings> engines, List<Integer> manualPorts, boolean preferred) {}
 
+  /**
+   * The file's content.
+   *
+   * @param underscored the engines with an underscore in their host's name. Release 0.6 ignores
+   *     this list, and would take the whole file for damaged if they were among the others.
+   */
   private record Entries(
-      long format, List<Entry> engines, List<Integer> manualPorts, boolean preferred) {}
+      long format,
+      List<Entry> engines,
+      List<Entry> underscored,
+      List<Integer> manualPorts,
+      boolean preferred) {}
 
   private record Entry(
       String url,
@@ -98,13 +111,16 @@ public final class EngineFile {
     NewerFormatException.refuseAbove(FORMAT, root.path("format").asLong());
     Entries entries = JSON.treeToValue(root, Entries.class);
     return new Content(
-        entries.engines().stream().map(Entry::settings).toList(),
+        Stream.of(entries.engines(), requireNonNullElse(entries.underscored(), List.<Entry>of()))
+            .flatMap(List::stream)
+            .map(Entry::settings)
+            .toList(),
         List.copyOf(requireNonNullElse(entries.manualPorts(), List.of())),
         entries.preferred());
   }
 
   private static byte[] encode(Content content) throws IOException {
-    List<Entry> entries =
+    Map<Boolean, List<Entry>> entries =
         content.engines().stream()
             .map(
                 engine ->
@@ -115,9 +131,16 @@ public final class EngineFile {
                         engine.key(),
                         engine.scope().only(),
                         engine.scope().paths()))
-            .toList();
+            .collect(
+                Collectors.partitioningBy(
+                    entry -> EngineAddress.parse(entry.url()).host().contains("_")));
     return JSON.writerWithDefaultPrettyPrinter()
         .writeValueAsBytes(
-            new Entries(FORMAT, entries, content.manualPorts(), content.preferred()));
+            new Entries(
+                FORMAT,
+                entries.getOrDefault(false, List.of()),
+                entries.getOrDefault(true, List.of()),
+                content.manualPorts(),
+                content.preferred()));
   }
 }

@@ -188,7 +188,14 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       String url, Map<String, String> names, String site, String key, EngineScope scope)
       throws EngineException, IOException {
     EngineAddress address = EngineValidator.parse(url);
-    return attach(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
+    String login = EngineSettings.keyIn(url);
+    if (!login.isEmpty() && !key.isEmpty()) {
+      throw new EngineException(
+          "cannot attach "
+              + address
+              + ": a request can carry a password or a key, but not both; leave out one");
+    }
+    return attach(new EngineSettings(address, new TreeMap<>(names), site, login + key, scope));
   }
 
   private EngineStatus attach(EngineSettings settings) throws EngineException, IOException {

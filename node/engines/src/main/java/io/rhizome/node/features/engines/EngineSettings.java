@@ -2,6 +2,7 @@
 package io.rhizome.node.features.engines;
 
 import io.rhizome.node.base.config.EngineEntry;
+import io.rhizome.node.base.outbound.Authorization;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.features.engines.http.EngineAddress;
 import java.util.Collections;
@@ -16,7 +17,7 @@ import java.util.TreeMap;
  * @param names the engine's names of models by the names that they are to have in the mesh; others
  *     get theirs from {@link ModelNaming}
  * @param site the place of the engine; empty if its operator named none
- * @param key its API key; empty for none
+ * @param key its API key, or {@code Basic USER:PASSWORD}; empty for none
  * @param scope the models and paths that the mesh may use
  */
 record EngineSettings(
@@ -34,8 +35,14 @@ record EngineSettings(
         EngineAddress.parse(entry.url()),
         Collections.emptySortedMap(),
         entry.site(),
-        "",
+        keyIn(entry.url()),
         new EngineScope(entry.only(), entry.paths()));
+  }
+
+  /** Returns the key for the user and password in a valid URL; empty if it has none. */
+  static String keyIn(String url) {
+    String login = EngineAddress.loginIn(url);
+    return login.isEmpty() ? "" : Authorization.BASIC + login;
   }
 
   /** Returns whether the operator lets the engine answer for this name of the mesh. */

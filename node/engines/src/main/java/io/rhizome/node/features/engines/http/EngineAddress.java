@@ -2,6 +2,7 @@
 package io.rhizome.node.features.engines.http;
 
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.Urls;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
@@ -17,7 +18,6 @@ import java.util.regex.Pattern;
 public record EngineAddress(boolean secure, String host, int port, String path) {
   private static final int HTTP_PORT = 80;
   private static final int HTTPS_PORT = 443;
-  private static final int MAX_PORT = 65535;
 
   /** Hosts that mean another machine on each machine: loopback, and the host of a container. */
   private static final Pattern THIS_MACHINE =
@@ -26,7 +26,7 @@ public record EngineAddress(boolean secure, String host, int port, String path) 
 
   /**
    * Reads a URL such as {@code http://127.0.0.1:11434}. A {@code /v1} at its end, as clients of
-   * OpenAI write it, is left out.
+   * OpenAI write it, is left out, and so are a user and a password.
    *
    * @throws IllegalArgumentException if it is no such URL; its message says what is wrong
    */
@@ -42,25 +42,27 @@ public record EngineAddress(boolean secure, String host, int port, String path) 
     if (!secure && !scheme.equals("http")) {
       throw invalid(url);
     }
-    if (uri.getHost() == null || uri.getPort() == 0 || uri.getPort() > MAX_PORT) {
-      throw invalid(url);
-    }
-    if (uri.getRawUserInfo() != null) {
-      throw new IllegalArgumentException(
-          "the URL of an engine must not have a user or a password in it; give its key in a file");
-    }
+    Urls.Authority server = Urls.authority(uri).orElseThrow(() -> invalid(url));
     if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
       throw invalid(url);
     }
-    String host = uri.getHost().toLowerCase(Locale.ROOT).replaceAll("[\\[\\]]", "");
-    int port = uri.getPort() == -1 ? (secure ? HTTPS_PORT : HTTP_PORT) : uri.getPort();
+    String host = server.host().toLowerCase(Locale.ROOT);
+    int port = server.port() == -1 ? (secure ? HTTPS_PORT : HTTP_PORT) : server.port();
     String path = uri.getRawPath().replaceFirst("/+$", "").replaceFirst("/v1$", "");
     return new EngineAddress(secure, host, port, path);
   }
 
+  /** Returns {@code USER:PASSWORD} of a URL that {@link #parse} accepts; empty if it has none. */
+  public static String loginIn(String url) {
+    String login = Urls.authority(URI.create(url.strip())).orElseThrow().login();
+    return login.isEmpty() || login.contains(":") ? login : login + ":";
+  }
+
   private static IllegalArgumentException invalid(String url) {
     return new IllegalArgumentException(
-        Excerpt.of(url) + " is not the URL of an engine, such as http://127.0.0.1:11434");
+        url.contains("@")
+            ? "the URL of the engine is not of the form http://USER:PASSWORD@HOST:PORT; percent-encode special characters in the password"
+            : Excerpt.of(url) + " is not the URL of an engine, such as http://127.0.0.1:11434");
   }
 
   /**

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpHeaderValidationUtil;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import io.rhizome.node.base.outbound.Authorization;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -151,7 +152,7 @@ public final class EngineHttp implements AutoCloseable {
       headers.remove(HttpHeaderNames.CONTENT_LENGTH);
     }
     if (!key.isEmpty()) {
-      headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + key);
+      headers.set(HttpHeaderNames.AUTHORIZATION, Authorization.of(key));
     }
     return message;
   }
@@ -160,6 +161,7 @@ public final class EngineHttp implements AutoCloseable {
   private static boolean isForwarded(String name, String value) {
     return !CONNECTION_HEADERS.contains(name)
         && !name.equals(EngineRequest.INSIST)
+        && !name.equals(EngineRequest.CACHE_SALT)
         && !name.equals(NameWeights.HEADER)
         && HttpHeaderValidationUtil.validateToken(name) < 0
         && HttpHeaderValidationUtil.validateValidHeaderValue(value) < 0;

@@ -29,7 +29,8 @@ public final class EngineInspector {
       EngineReport.notReady(EngineState.LOADING, "it is loading");
   private static final EngineReport LOCKED =
       EngineReport.notReady(
-          EngineState.LOCKED, "it refuses the API key, or wants one: attach it with --key-file");
+          EngineState.LOCKED,
+          "it refuses the API key, or wants one: attach it with --key-file, whose file has the key or Basic USER:PASSWORD");
 
   private final Pages pages;
   private final List<EngineModel> given;
