@@ -39,6 +39,15 @@ class LanguageModelEndpointsTest {
   }
 
   @Test
+  void anErrorSpellsAModelAsTheClientDid() throws Exception {
+    JsonNode error = RestFixture.json(embed("{\"model\":\"qwen3:8b\",\"input\":\"a\"}"));
+
+    assertThat(error.at("/error/message").asText())
+        .contains("'qwen3:8b'")
+        .doesNotContain("qwen3-8b");
+  }
+
+  @Test
   void findsAModelByTheNameOfItsEngine() throws Exception {
     assertThat(get("/v1/models/llama3.2:3b").at("/id").asText()).isEqualTo("llama3.2-3b");
     HttpResponse<byte[]> unknown = NODE.get("/v1/models/gpt-4o");

@@ -42,11 +42,17 @@ final class EngineEndpoint implements HttpService {
   }
 
   /** Adds advice to the error for a model that the mesh does not have. */
-  ServingError withAdvice(ServingError error, ServiceRequestContext ctx, String model) {
-    return error.code() == ErrorCode.UNKNOWN_MODEL && !model.isEmpty()
-        ? new ServingError(
-            error.code(), error.message() + models.advice(RestGuard.caller(ctx), model))
-        : error;
+  ServingError withAdvice(
+      ServingError error, ServiceRequestContext ctx, String model, String asked) {
+    if (model.isEmpty()) {
+      return error;
+    }
+    // The client may not know the mesh's spelling, such as llama3.2-3b for llama3.2:3b.
+    String message = error.message().replace("'" + model + "'", "'" + asked + "'");
+    String advice =
+        error.code() == ErrorCode.UNKNOWN_MODEL ? models.advice(RestGuard.caller(ctx), model) : "";
+    return new ServingError(
+        error.code(), message + advice, error.retryNanos(), error.response(), error.reasons());
   }
 
   @Override

@@ -2,7 +2,6 @@
 package io.rhizome.node.request.ports.rest;
 
 import com.linecorp.armeria.common.HttpHeaders;
-import com.linecorp.armeria.common.HttpHeadersBuilder;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
@@ -26,6 +25,7 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.api.openai.AnswerRelay;
@@ -44,6 +44,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -95,11 +96,14 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private StreamHandle call = StreamHandle.NONE;
   private boolean ended;
 
-  /** The model for the trailers, if the client got its head before an engine was chosen. */
-  private @Nullable AnsweringModel lateModel;
+  /** The model and the mark of a cut, if the client got its head before an engine was chosen. */
+  private final Map<String, String> trailers = new TreeMap<>();
 
   /** The mesh's spelling of the model; empty until the body is parsed, maybe on another thread. */
   private volatile String model = "";
+
+  /** The model's name as the client wrote it. */
+  private volatile String askedName = "";
 
   /** The number of chunks that were sent since demand was last renewed. */
   private int sentChunks;
@@ -219,6 +223,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
                   () ->
                       new MalformedException(
                           "field 'model' is missing or empty; GET /v1/models has all"));
+      askedName = asked;
       model = endpoint.spelling(asked);
       return new Name(model, 0);
     }
@@ -314,7 +319,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     context.execute(
         () -> {
           if (relay.isPromised()) {
-            lateModel = AnsweringModel.of(passed);
+            AnsweringModel.of(passed).forEachHeader(trailers::put);
+            if (passed.containsKey(Truncation.HEADER)) {
+              trailers.put(Truncation.HEADER, passed.get(Truncation.HEADER));
+            }
             if (weights != null
                 && headers.contains(KeptAnswer.WANTS_NOTE)
                 && !KeptAnswer.isTurnedOff(passed)) {
@@ -351,7 +359,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     isTooLong = error.has(Reason.CONTEXT_EXCEEDED);
     ErrorResponse response = error.response();
     if (response == null) {
-      context.execute(() -> relay.fail(endpoint.withAdvice(error, ctx, model)));
+      context.execute(() -> relay.fail(endpoint.withAdvice(error, ctx, model, askedName)));
     } else {
       onHead(response.status(), response.headers());
       onChunk(response.body());
@@ -379,10 +387,8 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void end() {
-    if (lateModel != null) {
-      HttpHeadersBuilder trailers = HttpHeaders.builder();
-      lateModel.forEachHeader(trailers::add);
-      var unused = out.tryWrite(trailers.build());
+    if (!trailers.isEmpty()) {
+      var unused = out.tryWrite(HttpHeaders.builder().add(trailers.entrySet()).build());
     }
     out.close();
   }
