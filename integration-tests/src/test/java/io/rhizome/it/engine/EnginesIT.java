@@ -275,7 +275,8 @@ final class EnginesIT {
   @Test
   void aSleepingVllmLosesItsRequestToAnotherEngine() throws IOException, InterruptedException {
     engines.get(1).fail(Fault.SLEEP);
-    String body = longChat();
+    // It seems too long for the first engine, which never reads this field.
+    String body = chat(1, false).replaceFirst("\\{", "{\"user\":\"" + "x ".repeat(20_000) + "\",");
 
     assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
         .contains("\"system_fingerprint\":\"first\"");

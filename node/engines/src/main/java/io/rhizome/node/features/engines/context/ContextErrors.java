@@ -9,12 +9,12 @@ import io.rhizome.node.features.engines.translate.Fields;
 import io.rhizome.node.features.engines.translate.OllamaErrors;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Tells a client in its own API that an input is too long, or was cut. */
 public final class ContextErrors {
@@ -76,8 +76,9 @@ public final class ContextErrors {
   /** Adds the mark of a cut to an answer's headers. A chat is the input with the index 0. */
   static Map<String, String> markCut(Map<String, String> headers, List<Integer> inputs) {
     Map<String, String> all = new HashMap<>(headers);
-    all.put(
-        Truncation.HEADER, inputs.stream().map(String::valueOf).collect(Collectors.joining(",")));
+    ModelInferResponse.Builder marked = ModelInferResponse.newBuilder();
+    Truncation.mark(marked, inputs);
+    Truncation.addHeader(marked.build(), all::put);
     return all;
   }
 

@@ -63,6 +63,8 @@ public final class FittedTexts implements StreamHandle, EngineListener {
   private ObjectNode fields = Fields.object();
   private JsonNode texts = MissingNode.getInstance();
   private long tokens;
+  private long totalNanos;
+  private long loadNanos;
   private int allowed;
   private boolean ended;
 
@@ -306,6 +308,8 @@ public final class FittedTexts implements StreamHandle, EngineListener {
     }
     vectors.writeBytes(bytes);
     tokens += answer.at(isOllama() ? "/prompt_eval_count" : "/usage/prompt_tokens").asLong();
+    totalNanos += answer.path("total_duration").asLong();
+    loadNanos += answer.path("load_duration").asLong();
     embed(index + 1);
   }
 
@@ -318,6 +322,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
     RawValue all = new RawValue("[" + vectors.toString(StandardCharsets.UTF_8) + "]");
     if (isOllama()) {
       answer.putRawValue("embeddings", all).put("prompt_eval_count", tokens);
+      answer.put("total_duration", totalNanos).put("load_duration", loadNanos);
     } else {
       ObjectNode usage = answer.put("object", "list").putRawValue("data", all).putObject("usage");
       usage.put("prompt_tokens", tokens).put("total_tokens", tokens);

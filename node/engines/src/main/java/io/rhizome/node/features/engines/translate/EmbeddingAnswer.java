@@ -137,6 +137,11 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
   }
 
   @Override
+  public String mediaType() {
+    return isOpenAi() ? "application/json" : AnswerFormat.super.mediaType();
+  }
+
+  @Override
   public byte[] convertError(byte[] body) {
     if (!isOpenAi()) {
       return OllamaErrors.convert(body);
