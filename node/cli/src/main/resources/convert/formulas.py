@@ -192,7 +192,8 @@ def find_nearest(graph: Graph, rows: str, points: Any, power: float, count: int)
             gaps = gaps if power in (1, math.inf) else graph.apply("Pow", gaps, power)
             everywhere = graph.apply("Max" if power == math.inf else "Add", everywhere, gaps) if index else gaps
         places = smallest(graph, everywhere, count)
-        return Search(rows, points, power, everywhere, places, graph.apply("GatherElements", everywhere, places, axis=1))
+        distances = graph.apply("GatherElements", everywhere, places, axis=1)
+        return Search(rows, points, power, everywhere, places, distances)
     # The fast formula rounds too much to tell near neighbours apart, so it only finds candidates.
     everywhere = squared_distances(graph, rows, points)
     candidates = smallest(graph, everywhere, count)

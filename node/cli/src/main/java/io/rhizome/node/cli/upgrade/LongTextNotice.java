@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.upgrade;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultiset;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -12,6 +14,7 @@ import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.ModelHeld;
@@ -19,7 +22,9 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.ShowModelRequest;
 import io.rhizome.v1.ShowModelResponse;
 import java.io.PrintWriter;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -27,18 +32,29 @@ import java.util.TreeSet;
 
 /** Names the models that cut long texts under release 0.6, and refuse them from 0.7 on. Blocks. */
 final class LongTextNotice {
+  /** A large mesh has thousands of holders, and each failed call may take seconds. */
+  private static final int MAX_TRIES = 3;
+
   private LongTextNotice() {}
 
   /** Prints nothing if all models may cut. Works with nodes of release 0.6. */
   static void print(NodeClient client, PolicyView view, PrintWriter err) {
     SortedSet<String> affected = new TreeSet<>();
-    SortedSet<String> unread = new TreeSet<>();
+    Multiset<String> unread = TreeMultiset.create();
     Set<String> read = new HashSet<>();
-    for (NodeInfo holder : view.nodes()) {
+    List<NodeInfo> nearestFirst =
+        view.nodes().stream()
+            .sorted(
+                Comparator.comparing((NodeInfo node) -> !node.getSelf())
+                    .thenComparing(node -> !NodeChoice.isUp(node)))
+            .toList();
+    for (NodeInfo holder : nearestFirst) {
       for (ModelHeld held : holder.getModelsList()) {
         String name = held.getName();
         if (EngineModels.includes(held)
+            || name.equals(SignedManifest.RELEASE_NAME)
             || read.contains(held.getManifestId())
+            || unread.count(name) >= MAX_TRIES
             || affected.contains(name)
             || view.find(new ResourceKey(Kind.ROUTE.text(), Truncation.ROUTE_PREFIX + name))
                 .isPresent()) {
@@ -51,7 +67,7 @@ final class LongTextNotice {
           continue;
         }
         read.add(held.getManifestId());
-        unread.remove(name);
+        unread.setCount(name, 0);
         if (TaskType.mayCutTexts(model.get())
             && !Boolean.parseBoolean(model.get().parameters().get(Truncation.PERMISSION))) {
           affected.add(name);
@@ -66,7 +82,7 @@ final class LongTextNotice {
     if (!unread.isEmpty()) {
       err.println(
           "note: no holder tells whether these models take texts, which release 0.7 refuses if they are too long: "
-              + Printable.escape(String.join(" ", unread)));
+              + Printable.escape(String.join(" ", unread.elementSet())));
     }
   }
 

@@ -52,9 +52,10 @@ final class UpgradeStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     UpgradeWatch watch = new UpgradeWatch(node, spec.commandLine(), json);
+    int status = follow ? watch.follow(0) : watch.show();
     if (!json) {
       printNotice();
     }
-    return follow ? watch.follow(0) : watch.show();
+    return status;
   }
 }

@@ -221,6 +221,7 @@ public enum TaskType {
     TaskSpec task = manifest.task();
     return task != null
         && !task.name().equals(QUESTION_ANSWERING.id)
+        && manifest.inputs().get(0).shape().size() == 2
         && task.inputs().stream().anyMatch(input -> input.name().equals(TextTokenizer.TEXT));
   }
 

@@ -160,6 +160,9 @@ final class ResultPublisher {
   private void publishEvent(SourceInput input, ObjectWatch.Event event, StepResult result)
       throws InterruptedException {
     ObjectNode json = result.writeModelsTo(describe(input).setAll(event.fields()));
+    if (result.truncated()) {
+      json.put("truncated", true);
+    }
     byte[] snapshot = event.snapshot();
     recent.add(json.toString());
     observers.alerts().accept(event.sighting());
