@@ -76,6 +76,7 @@ nav:
       - reference/troubleshooting.md
       - Models:
           - reference/models.md
+          - reference/versions.md
           - reference/conversions.md
           - reference/tasks.md
           - reference/serving.md

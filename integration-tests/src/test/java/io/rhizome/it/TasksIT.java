@@ -5,7 +5,9 @@ import static io.rhizome.it.SharedMesh.BYSTANDER;
 import static io.rhizome.it.SharedMesh.PUSHED_TO;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.it.demo.SentenceModel;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +75,56 @@ final class TasksIT {
                 "--text",
                 "a kitten"))
         .startsWith(" 0.000  dog\n 1.000  a kitten\n");
+  }
+
+  @Test
+  void keepsTheVectorsOfAName(LocalMesh mesh, @TempDir Path folder) throws Exception {
+    Path pooling = SentenceModel.unpack(folder).resolve("1_Pooling/config.json");
+    String[] push = {"model", "push", folder.toString(), "--name", "sentences"};
+    mesh.operate(PUSHED_TO, push).orThrow();
+    mesh.awaitHolders("sentences", 1);
+    Files.writeString(
+        pooling,
+        "{\"word_embedding_dimension\": 384, \"pooling_mode_cls_token\": true, \"pooling_mode_mean_tokens\": false}");
+
+    assertThat(mesh.tryToOperate(PUSHED_TO, push).err())
+        .contains("sentences:2 gives other vectors than sentences:1", "--replace-vectors");
+
+    mesh.operate(
+            PUSHED_TO,
+            "model",
+            "push",
+            folder.toString(),
+            "--name",
+            "sentences",
+            "--replace-vectors")
+        .orThrow();
+
+    assertThat(
+            mesh.ask(PUSHED_TO, "infer", "sentences", "--text", "a", "--json")
+                .orThrow()
+                .json()
+                .path("model_version")
+                .asText())
+        .isEqualTo("2");
+    assertThat(
+            mesh.ask(BYSTANDER, "infer", "sentences:1", "--text", "a", "--json")
+                .orThrow()
+                .json()
+                .path("model_version")
+                .asText())
+        .isEqualTo("1");
+    assertThat(
+            mesh.tryToOperate(
+                    PUSHED_TO,
+                    "rollout",
+                    "start",
+                    "sentences",
+                    "--from=1",
+                    "--to=2",
+                    "--compare=none")
+                .err())
+        .contains("Rollout/sentences would mix them");
   }
 
   @Test

@@ -12,7 +12,7 @@ import java.util.Objects;
  * A sentence embedding model: the quantised all-MiniLM-L6-v2 by the authors of
  * sentence-transformers, from a jar on Maven Central.
  */
-final class SentenceModel {
+public final class SentenceModel {
   /** Maps each path in the model repository to its class path resource. */
   private static final Map<String, String> FILES =
       Map.of(
@@ -25,7 +25,7 @@ final class SentenceModel {
   private SentenceModel() {}
 
   /** Writes the model to a directory in the layout that {@code rhizome model push} expects. */
-  static Path unpack(Path directory) throws IOException {
+  public static Path unpack(Path directory) throws IOException {
     for (var file : FILES.entrySet()) {
       Path target = directory.resolve(file.getKey());
       Files.createDirectories(target.resolveSibling(""));

@@ -122,7 +122,7 @@ final class ImagesIT {
     String file = CHECKOUT.sevenImage().toString();
     for (NodeProcess node : mesh.nodes()) {
       assertThat(infer(node, "--input", file).out())
-          .matches("7 \\(0\\.\\d{3}\\)\nserved by node-1 via .*node-1\n");
+          .matches("7 \\(0\\.\\d{3}\\)\nserved by node-1 via .*node-1 with \\S+:\\d+\n");
     }
   }
 

@@ -61,6 +61,7 @@ import io.rhizome.node.features.support.SupportFeature;
 import io.rhizome.node.features.transfer.ModelsFeature;
 import io.rhizome.node.features.trust.TrustFeature;
 import io.rhizome.node.features.upgrade.UpgradeFeature;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.request.ports.grpc.ApiServer;
 import io.rhizome.node.request.ports.rest.RestServer;
 import io.rhizome.node.request.serving.forward.ForwardService;
@@ -259,12 +260,14 @@ public final class Node implements AutoCloseable {
     UpgradeFeature upgrade =
         add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
     add(new ConflictsFeature(node));
+    VectorsFeature vectors = add(new VectorsFeature(node));
+    quorum.checkVectors(vectors::checkProposal);
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new VersionsFeature(node, placement));
     add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
-    add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status));
+    add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));
     quorum.refuseLosses(pipelines::lossesOf);
     add(new FrigateFeature(node));
@@ -273,7 +276,7 @@ public final class Node implements AutoCloseable {
     upgrade.useHistory(overview.reports());
     add(new DriftFeature(node, overview.reports()));
     OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
-    add(new AdminFeature(node, placement, overview, ollama.models()));
+    add(new AdminFeature(node, placement, overview, ollama.models(), vectors));
     add(new SupportFeature(node, process, restart::complete));
     add(new ConsoleFeature(node, () -> httpEndpoint().port()));
 

@@ -53,6 +53,7 @@ import io.rhizome.node.features.support.SupportContext;
 import io.rhizome.node.features.transfer.ModelsContext;
 import io.rhizome.node.features.trust.TrustContext;
 import io.rhizome.node.features.upgrade.UpgradeContext;
+import io.rhizome.node.features.vectors.VectorsContext;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.ingress.Ingress;
@@ -145,6 +146,7 @@ record SharedParts(
         SitesContext,
         ModelsContext,
         TrustContext,
+        VectorsContext,
         UpgradeContext,
         VersionsContext {
 

@@ -53,10 +53,16 @@ public final class ModelUpload {
   /** Sends the manifest, then the files' bytes in its order; returns the node's answer. */
   public PushModelResponse send(Manifest manifest, List<Path> files)
       throws IOException, StatusException, InterruptedException {
+    return send(manifest, files, false);
+  }
+
+  /** Sends a model that may give an embedder's name other vectors, if {@code replaceVectors}. */
+  public PushModelResponse send(Manifest manifest, List<Path> files, boolean replaceVectors)
+      throws IOException, StatusException, InterruptedException {
     BlockingClientCall<PushModelRequest, PushModelResponse> call =
         client.adminWithProof(operator).pushModel();
     try {
-      write(call, manifest, files);
+      write(call, manifest, files, replaceVectors);
     } catch (IOException | InterruptedException | RuntimeException e) {
       call.cancel("the client stopped sending", e);
       throw e;
@@ -69,11 +75,18 @@ public final class ModelUpload {
   }
 
   private void write(
-      BlockingClientCall<PushModelRequest, ?> call, Manifest manifest, List<Path> files)
+      BlockingClientCall<PushModelRequest, ?> call,
+      Manifest manifest,
+      List<Path> files,
+      boolean replaceVectors)
       throws IOException, StatusException, InterruptedException {
     // write() returns false if the node closed the call; read() then throws the status.
     boolean open =
-        call.write(PushModelRequest.newBuilder().setManifest(signed(manifest, operator)).build());
+        call.write(
+            PushModelRequest.newBuilder()
+                .setManifest(signed(manifest, operator))
+                .setReplaceVectors(replaceVectors)
+                .build());
     long total = manifest.files().stream().mapToLong(Manifest.File::bytes).sum();
     long sent = 0;
     for (Path file : files) {

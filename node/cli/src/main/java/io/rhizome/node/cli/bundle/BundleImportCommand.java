@@ -7,6 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.features.bundles.format.BundleException;
@@ -34,6 +35,8 @@ import picocli.CommandLine.Spec;
 final class BundleImportCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
+
+  @Mixin VectorsOption vectors = new VectorsOption();
 
   @Parameters(paramLabel = "FILE", description = "The bundle.")
   Path path = Path.of("");
@@ -75,6 +78,7 @@ final class BundleImportCommand implements Callable<Integer> {
         && call.write(
             ImportBundleRequest.newBuilder()
                 .setChunk(UnsafeByteOperations.unsafeWrap(piece))
+                .setReplaceVectors(vectors.replace)
                 .build())) {
       sentBytes += piece.length;
       display.sent(sentBytes, totalBytes);

@@ -8,6 +8,7 @@ import io.rhizome.node.cli.convert.ConversionCheck;
 import io.rhizome.node.cli.convert.Draft;
 import io.rhizome.node.cli.convert.LocalTrial;
 import io.rhizome.node.cli.options.NodesChoice;
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.core.models.loading.ModelFile;
@@ -39,6 +40,8 @@ final class ModelPublisher {
   @Mixin NodesChoice target = new NodesChoice();
   @Mixin StepOptions steps = new StepOptions();
   @Mixin ConversionOptions conversion = new ConversionOptions();
+
+  @Mixin VectorsOption vectors = new VectorsOption();
 
   @Option(
       names = {"--model-version", "--version"},
@@ -241,7 +244,8 @@ final class ModelPublisher {
               .filter(earlier -> earlier.version() < manifest.version())
               .ifPresent(earlier -> steps.requireKept(earlier, manifest));
           PushModelResponse pushed =
-              new ModelUpload(client, key, TransferDisplay.on(err, prefix)).send(manifest, files);
+              new ModelUpload(client, key, TransferDisplay.on(err, prefix))
+                  .send(manifest, files, vectors.replace);
           spec.commandLine()
               .getOut()
               .println(

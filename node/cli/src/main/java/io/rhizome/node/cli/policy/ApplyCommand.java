@@ -32,6 +32,7 @@ public final class ApplyCommand implements Callable<Integer> {
     plugins.load();
     ResourceFiles files = source.read(spec.commandLine().getErr());
     try (PolicyView view = policy.openExcerpt()) {
+      view.apply(backlogs.vectors);
       new DocumentCommit(spec.commandLine(), policy.json, dryRun, backlogs.force)
           .run(files.documents(), source.plan(files, view.snapshot()), view);
       return 0;

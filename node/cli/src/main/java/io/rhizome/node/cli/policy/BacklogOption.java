@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
@@ -10,6 +11,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The flag of the commands that can remove a sink, and their check for its queued results. */
@@ -20,6 +22,9 @@ final class BacklogOption {
       names = "--force",
       description = "Remove a pipeline's sink although results are queued for it.")
   boolean force;
+
+  /** The same commands can move a name to another version. */
+  @Mixin VectorsOption vectors = new VectorsOption();
 
   /** Names the queued results that the changes would leave without a sink, without refusing. */
   static List<String> preview(PolicyView view, List<Change> changes) {
@@ -49,6 +54,7 @@ final class BacklogOption {
   /** Checks and commits changes, prints the warnings, and returns the policy version. */
   long commit(PolicyView view, List<Change> changes, PrintWriter err) {
     List<String> warnings = check(view, changes, force);
+    view.apply(vectors);
     long version = view.propose(changes, force);
     warn(warnings, err);
     return version;

@@ -94,6 +94,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
     long done = 0;
     long version = view.snapshot().version();
     for (List<Change> commit : commits) {
+      view.apply(backlogs.vectors);
       version = view.propose(commit, backlogs.force);
       done += RestorePlan.bytes(commit);
       progress.show(done, total, "restored");

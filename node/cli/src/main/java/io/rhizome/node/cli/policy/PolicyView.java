@@ -10,6 +10,7 @@ import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
@@ -70,6 +71,8 @@ public final class PolicyView implements AutoCloseable {
   /** The newest version that differs from the snapshot only by this view's own commits. */
   private long knownVersion;
 
+  private boolean replaceVectors;
+
   private PolicyView(
       NodeClient client,
       Identity operator,
@@ -126,6 +129,11 @@ public final class PolicyView implements AutoCloseable {
       client.close();
       throw e;
     }
+  }
+
+  /** Lets later commits give an embedder's name other vectors, if the option says so. */
+  public void apply(VectorsOption vectors) {
+    replaceVectors = vectors.replace;
   }
 
   /** Returns the mesh id. */
@@ -328,7 +336,11 @@ public final class PolicyView implements AutoCloseable {
   private long send(Proposal proposal, boolean force) {
     ByteString encoded = ByteString.copyFrom(PolicyCodec.encode(proposal));
     ProposeRequest request =
-        ProposeRequest.newBuilder().setProposal(encoded).setForce(force).build();
+        ProposeRequest.newBuilder()
+            .setProposal(encoded)
+            .setForce(force)
+            .setReplaceVectors(replaceVectors)
+            .build();
     while (true) {
       try {
         return client.proposals().propose(request).getVersion();

@@ -85,6 +85,10 @@ final class RolloutStartCommand extends RolloutStepCommand {
             .put("minRequests", minRequests)
             .put("approval", approval);
     fields.removeNulls();
+    if (vectors.replace) {
+      // A canary would mix the vectors.
+      fields.put("verdict", "complete");
+    }
     for (String wave : waves) {
       fields.withArrayProperty("waves").add(WaveText.parse(wave));
     }

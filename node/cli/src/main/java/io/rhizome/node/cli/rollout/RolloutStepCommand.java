@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.rollout;
 
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.cli.policy.DocumentCommit;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
@@ -23,6 +24,8 @@ abstract class RolloutStepCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
+  @Mixin VectorsOption vectors = new VectorsOption();
+
   @Parameters(paramLabel = "MODEL", description = "The model's own name.")
   String model = "";
 
@@ -41,6 +44,7 @@ abstract class RolloutStepCommand implements Callable<Integer> {
             .getOut()
             .print(ResourceYaml.print(document.key(), OptionalLong.empty(), document.body()));
       }
+      view.apply(vectors);
       new DocumentCommit(spec.commandLine(), policy.json, dryRun, false)
           .run(List.of(document), view);
       return 0;

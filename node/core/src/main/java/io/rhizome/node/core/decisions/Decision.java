@@ -39,7 +39,9 @@ public record Decision(Key key, long era, long step, String value) {
     /** The version that a rollout has switched this site to. */
     SITE_ROLLOUT,
     /** The weights of an engine's model. */
-    WEIGHTS;
+    WEIGHTS,
+    /** The fingerprint of the vectors of a stored embedder. */
+    VECTORS;
 
     /** True if each site has its own value, which never leaves it. */
     boolean isOfSite() {

@@ -26,6 +26,7 @@ import java.util.NavigableSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,12 +83,13 @@ final class ModelImport {
   }
 
   /**
-   * Commits the staged files, loads the model, and stores it only if it loads. Runs on the models
-   * thread.
+   * Commits the staged files, loads the model, and stores it only if it loads and passes the check.
+   * Runs on the models thread.
    *
    * @return false, without any effect, if the model is already stored
    */
-  boolean commitAndLoad(SignedManifest manifest, List<BlobWriter> staged)
+  boolean commitAndLoad(
+      SignedManifest manifest, List<BlobWriter> staged, ModelTrials.@Nullable Trial<?> check)
       throws ModelException, IOException {
     requireAcceptable(manifest);
     if (inventory.get(manifest.id()).isPresent()) {
@@ -102,6 +104,9 @@ final class ModelImport {
       }
       requireFiles(manifest);
       loader.load(manifest, inventory.device(manifest), GpuClaim.BY_HAND, progress -> {});
+      if (check != null) {
+        var unused = check.run(manifest);
+      }
       takeRoom(manifest);
       inventory.keep(manifest);
       kept = true;

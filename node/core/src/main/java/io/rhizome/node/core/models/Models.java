@@ -98,6 +98,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelOperationQueue operations;
   private final TransferCounters transfers = new TransferCounters();
   private final LoadTracker tracker;
+  private final ModelTrials trials;
   private final ModelImport imports;
   private final ModelExports exports;
   private final StoreRoom room;
@@ -141,6 +142,14 @@ public final class Models implements ReadyModels, AutoCloseable {
             store, inventory, room, fetcher, downloads, operations, peers, ports.signers());
     this.repair = new FileRepair(store, inventory, fetcher, downloads);
     this.lost = new LostModels(inventory, ports, fetcher, downloads, this::serveAsBefore);
+    this.trials =
+        new ModelTrials(
+            inventory,
+            loader,
+            engine,
+            downloads,
+            operations,
+            (name, version) -> newest(name, version, true));
     this.imports =
         new ModelImport(
             store, inventory, room, fetcher, loader, engine, ports.signers(), this::isOfEngine);
@@ -199,11 +208,17 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public CompletableFuture<ReadyModel> importModel(
       SignedManifest manifest, List<BlobWriter> staged) {
+    return importModel(manifest, staged, null);
+  }
+
+  /** Imports a pushed model unless the check, which gets it once it is loaded, throws. */
+  public CompletableFuture<ReadyModel> importModel(
+      SignedManifest manifest, List<BlobWriter> staged, ModelTrials.@Nullable Trial<?> check) {
     CompletableFuture<ReadyModel> accepted =
         operations.submit(
             "push of " + manifest,
             () -> {
-              ReadyModel served = accept(manifest, staged);
+              ReadyModel served = accept(manifest, staged, check);
               acts.onPushed(manifest.manifest().name(), manifest.manifest().version());
               return served;
             });
@@ -308,6 +323,10 @@ public final class Models implements ReadyModels, AutoCloseable {
           }
           return manifest;
         });
+  }
+
+  public ModelTrials trials() {
+    return trials;
   }
 
   /** Begins to store models and releases whose files the caller has. */
@@ -891,10 +910,14 @@ public final class Models implements ReadyModels, AutoCloseable {
     return lost;
   }
 
-  private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
+  private ReadyModel accept(
+      SignedManifest manifest, List<BlobWriter> staged, ModelTrials.@Nullable Trial<?> check)
       throws ModelException, IOException {
     requireRights(manifest.manifest().name());
-    boolean isNew = imports.commitAndLoad(manifest, staged);
+    boolean isNew = imports.commitAndLoad(manifest, staged, check);
+    if (!isNew && check != null) {
+      var unused = trials.run(manifest, check);
+    }
     inventory.pinPushed(manifest);
     if (!isNew) {
       inventory.replaceSignature(manifest);

@@ -7,6 +7,7 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.ollama.OllamaModels;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -23,7 +24,8 @@ public final class AdminFeature implements Feature {
       AdminContext node,
       PlacementFeature placement,
       OverviewFeature overview,
-      OllamaModels ollama) {
+      OllamaModels ollama,
+      VectorsFeature vectors) {
     this.node = node;
     String region = node.advertisement().labels().getOrDefault("region", "");
     service =
@@ -49,6 +51,7 @@ public final class AdminFeature implements Feature {
             new NodePause(node)::apply,
             node.serving().engineNames()::shownName,
             placement.pushWarnings(),
+            vectors,
             node.runtime()::nanos);
   }
 

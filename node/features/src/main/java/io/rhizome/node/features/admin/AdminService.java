@@ -22,6 +22,7 @@ import io.rhizome.node.features.ollama.OllamaModels;
 import io.rhizome.node.features.overview.MeshOverview;
 import io.rhizome.node.features.overview.NodePage;
 import io.rhizome.node.features.placement.PushWarnings;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
@@ -104,6 +105,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Consumer<PauseNodeRequest> pause;
   private final OwnNames ownNames;
   private final PushWarnings pushWarnings;
+  private final VectorsFeature vectors;
   private final LongSupplier nanoClock;
 
   public AdminService(
@@ -122,8 +124,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Consumer<PauseNodeRequest> pause,
       UnaryOperator<String> shownName,
       PushWarnings pushWarnings,
+      VectorsFeature vectors,
       LongSupplier nanoClock) {
     this.pushWarnings = pushWarnings;
+    this.vectors = vectors;
     this.proofs = proofs;
     this.models = models;
     this.named = named;
@@ -281,7 +285,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public StreamObserver<PushModelRequest> pushModel(StreamObserver<PushModelResponse> observer) {
     return new ModelUploadStream(
-        models, pushWarnings::addTo, (ServerCallStreamObserver<PushModelResponse>) observer);
+        models,
+        vectors,
+        pushWarnings::addTo,
+        (ServerCallStreamObserver<PushModelResponse>) observer);
   }
 
   @Override

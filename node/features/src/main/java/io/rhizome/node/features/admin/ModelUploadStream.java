@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.transfer.ManifestMessages;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.ports.grpc.ModelResponses;
 import io.rhizome.store.BlobWriter;
@@ -33,18 +34,22 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
   private static final Logger log = LoggerFactory.getLogger(ModelUploadStream.class);
 
   private final Models models;
+  private final VectorsFeature vectors;
   private final BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings;
   private final ServerCallStreamObserver<PushModelResponse> observer;
   private final List<BlobWriter> staged = new ArrayList<>();
   private @Nullable SignedManifest manifest;
+  private boolean replaceVectors;
   private boolean ended;
 
   ModelUploadStream(
       Models models,
+      VectorsFeature vectors,
       BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings,
       ServerCallStreamObserver<PushModelResponse> observer) {
     this.addWarnings = addWarnings;
     this.models = models;
+    this.vectors = vectors;
     this.observer = observer;
     observer.setOnCancelHandler(this::abort);
     // The server also ends a call whose message exceeds a limit.
@@ -59,6 +64,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
     try {
       if (message.hasManifest()) {
         begin(ManifestMessages.fromMessage(message.getManifest()));
+        replaceVectors = message.getReplaceVectors();
       } else {
         for (ByteBuffer piece : message.getChunk().asReadOnlyByteBufferList()) {
           write(piece);
@@ -124,7 +130,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
             .setVersion(pushed.manifest().version())
             .build();
     ModelResponses.onCompletion(
-        models.importModel(pushed, staged),
+        vectors.importModel(pushed, staged, replaceVectors),
         done -> {
           observer.onNext(
               addWarnings.apply(

@@ -8,6 +8,7 @@ import io.rhizome.node.core.models.ModelIntake;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.bundles.format.BundleException;
 import io.rhizome.node.features.bundles.format.BundleReader;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Manifest;
@@ -159,11 +160,24 @@ final class BundleImport implements AutoCloseable {
     }
   }
 
-  /** Stores the items, and then applies the policy, so that placement finds the files here. */
-  ImportBundleResponse finish() throws BundleException, ModelException, IOException {
+  /**
+   * Stores the items, and then applies the policy, so that placement finds the files here.
+   *
+   * @param vectors null if the bundle may give an embedder's name other vectors
+   */
+  ImportBundleResponse finish(@Nullable VectorsFeature vectors)
+      throws BundleException, ModelException, IOException {
     reader.finish();
     // The node's policy may have changed while the files arrived.
     OpenedBundle whole = opener.open(start);
+    if (vectors != null) {
+      ItemChoice choice = bundles.choose(whole);
+      List<Item> models = wanted.stream().filter(item -> !item.isRelease()).toList();
+      vectors.checkBundle(
+          models.stream().map(Item::manifest).toList(),
+          models.stream().filter(choice::isUnhindered).map(Item::manifest).toList(),
+          whole.notNewer() == null ? whole.policy().snapshot() : node.policy().snapshot());
+    }
     int lacked = bundles.newRevocations(whole).size();
     intake.keep(() -> bundles.record(whole, wanted, true));
     try {

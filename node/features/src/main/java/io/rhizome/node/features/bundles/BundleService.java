@@ -13,6 +13,7 @@ import io.rhizome.node.features.bundles.format.BundleException;
 import io.rhizome.node.features.bundles.format.BundleHead;
 import io.rhizome.node.features.bundles.format.BundleReader;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.ModelResponses;
 import io.rhizome.v1.BundleServiceGrpc;
@@ -43,6 +44,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
   private final DeliveredPolicy policy;
   private final BundleOpener opener;
   private final SiteBundles bundles;
+  private final VectorsFeature vectors;
   private final Supplier<CompletableFuture<UpgradeStatus>> upgrade;
   private final Semaphore writing = new Semaphore(MAX_WRITES);
   private final Semaphore importing = new Semaphore(1);
@@ -53,7 +55,9 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
       DeliveredPolicy policy,
       BundleOpener opener,
       SiteBundles bundles,
-      Supplier<CompletableFuture<UpgradeStatus>> upgrade) {
+      Supplier<CompletableFuture<UpgradeStatus>> upgrade,
+      VectorsFeature vectors) {
+    this.vectors = vectors;
     this.upgrade = upgrade;
     this.node = node;
     this.policy = policy;
@@ -124,6 +128,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
     private final ServerCallStreamObserver<ImportBundleResponse> call;
     private @Nullable BundleImport running;
     private long bytesUntilStep;
+    private boolean replaceVectors;
     private boolean ended;
 
     ImportCall(ServerCallStreamObserver<ImportBundleResponse> call) {
@@ -138,6 +143,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
         return;
       }
       try {
+        replaceVectors = message.getReplaceVectors();
         accept(message.getChunk().asReadOnlyByteBuffer());
       } catch (BundleException | ModelException | IOException e) {
         refuse(toStatus(e));
@@ -176,7 +182,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
         if (running == null) {
           throw new BundleException("the call has no bundle; send the bytes of its file");
         }
-        ImportBundleResponse response = running.finish();
+        ImportBundleResponse response = running.finish(replaceVectors ? null : vectors);
         end();
         call.onNext(response);
         call.onCompleted();

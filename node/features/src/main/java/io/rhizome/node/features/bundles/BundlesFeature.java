@@ -6,6 +6,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.v1.UpgradeStatus;
@@ -30,13 +31,14 @@ public final class BundlesFeature implements Feature {
       BundlesContext node,
       Identity identity,
       DeliveredPolicy policy,
-      Supplier<CompletableFuture<UpgradeStatus>> upgrade) {
+      Supplier<CompletableFuture<UpgradeStatus>> upgrade,
+      VectorsFeature vectors) {
     // A bundle may hold a thread for an hour, which the shared pool cannot spare.
     threads = node.runtime().blockingPool(node.shutdown(), "rhizome-bundles");
     OwnSite site = new OwnSite(node.id(), node.enrolled(), node.members());
     BundleOpener opener = new BundleOpener(identity, node.enrolled()::current, policy);
     bundles = node.shutdown().add(new SiteBundles(node, site, opener, policy));
-    service = new BundleService(node, policy, opener, bundles, upgrade);
+    service = new BundleService(node, policy, opener, bundles, upgrade, vectors);
     node.access().setAgeByBundle(bundles::policyAgeNanos);
   }
 

@@ -78,6 +78,11 @@ final class ItemChoice {
         : documents.whyUnused(item.model(), item.version());
   }
 
+  /** Returns whether requests will go to an item, since no document keeps them from it. */
+  boolean isUnhindered(Item item) {
+    return documents.whyUnused(item.model(), item.version()).isEmpty();
+  }
+
   boolean trusts(SignedManifest manifest) {
     return manifest.trustedBy(signers);
   }

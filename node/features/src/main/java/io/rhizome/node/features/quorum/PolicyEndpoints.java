@@ -72,6 +72,7 @@ public final class PolicyEndpoints {
         ProposeRequest.newBuilder()
             .setProposal(proposal)
             .setForce(body.path("force").booleanValue())
+            .setReplaceVectors(body.path("replace_vectors").booleanValue())
             .build());
   }
 }

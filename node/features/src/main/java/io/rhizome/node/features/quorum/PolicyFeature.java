@@ -104,6 +104,11 @@ public final class PolicyFeature implements Feature {
     service.setFarNodes(source);
   }
 
+  /** See {@link PolicyService#checkVectors}. */
+  public void checkVectors(PolicyService.VectorCheck check) {
+    service.checkVectors(check);
+  }
+
   /** See {@link PolicyService#refuseLosses}. */
   public void refuseLosses(PolicyService.Losses losses) {
     service.refuseLosses(losses);

@@ -12,6 +12,7 @@ import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.OperatorTrust;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
 import io.rhizome.node.core.identity.revocations.RevocationSet;
+import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -29,6 +30,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.v1.GetPolicyRequest;
@@ -82,6 +84,8 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private final ResourceRules rules = new ResourceRules();
   private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
 
+  private volatile VectorCheck vectors =
+      (proposal, replace) -> CompletableFuture.completedFuture(null);
   private volatile Supplier<RevocationSet> revocations = () -> RevocationSet.EMPTY;
 
   private volatile FarNodes farNodes = CompletableFuture::completedFuture;
@@ -91,6 +95,13 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   public interface FarNodes {
     /** Does not block. */
     CompletionStage<PolicyImage> addTo(PolicyImage excerpt);
+  }
+
+  /** Fails with a {@link ModelException} if a proposal would spoil a search index. */
+  @FunctionalInterface
+  public interface VectorCheck {
+    /** Does not block. {@code replace} is true if the operator wants other vectors. */
+    CompletableFuture<Void> of(Proposal proposal, boolean replace);
   }
 
   /** Names the data that a proposal would strand. */
@@ -126,7 +137,13 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
         lossesOf(request)
             .whenComplete(
                 (lost, failure) -> {
-                  if (failure != null) {
+                  if (failure != null
+                      && ApiErrors.unwrap(failure) instanceof ModelException refusal) {
+                    observer.onError(
+                        Status.FAILED_PRECONDITION
+                            .withDescription("nothing was changed: " + refusal.getMessage())
+                            .asRuntimeException());
+                  } else if (failure != null) {
                     observer.onError(PolicyErrors.toStatus(failure));
                   } else if (lost.isEmpty()) {
                     ProposalResponder.answer(store, this::check, request, observer);
@@ -149,6 +166,11 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     losses = found;
   }
 
+  /** Refuses the proposals that fail this check. */
+  public void checkVectors(VectorCheck check) {
+    vectors = check;
+  }
+
   /** Shows policy with these revocations applied, so that no list has a revoked credential. */
   public void applyRevocations(Supplier<RevocationSet> known) {
     revocations = known;
@@ -157,8 +179,14 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
     try {
       Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
-      if (!request.getForce() && !proposal.isEndorsement()) {
-        return losses.of(proposal);
+      if (!proposal.isEndorsement()) {
+        return vectors
+            .of(proposal, request.getReplaceVectors())
+            .thenCompose(
+                passed ->
+                    request.getForce()
+                        ? CompletableFuture.completedFuture(List.of())
+                        : losses.of(proposal));
       }
     } catch (IllegalArgumentException malformed) {
       // The responder refuses it, and says why.

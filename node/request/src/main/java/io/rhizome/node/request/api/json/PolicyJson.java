@@ -191,7 +191,8 @@ public final class PolicyJson {
             "operator",
             "signature",
             "warnings",
-            "force");
+            "force",
+            "replace_vectors");
     ByteBuffer id = ByteBuffer.wrap(fields.hex("id", 2 * Long.BYTES));
     return new Proposal(
         new ProposalId(id.getLong(), id.getLong()),

@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -95,7 +96,10 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
                 HttpHeaderNames.RETRY_AFTER,
                 HttpHeaderNames.SERVER_TIMING,
                 ApiStyle.RETRY_MILLIS,
-                Reasons.NAME)
+                Reasons.NAME,
+                AnsweringModel.NAME_HEADER,
+                AnsweringModel.VERSION_HEADER,
+                AnsweringModel.WEIGHTS_HEADER)
             .newDecorator());
     server.decorator(this);
   }

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.vectors;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.models.ModelTrials;
+import io.rhizome.node.core.models.store.ReadyModel;
+import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.example.VectorProbe;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.store.BlobWriter;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the {@link VectorRules} to pushes, changes of policy and bundles. Futures fail with a
+ * {@link ModelException}. Thread-safe.
+ */
+public final class VectorsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(VectorsFeature.class);
+
+  /** A command waits only so long for its proposal. The comparison goes on, and is recorded. */
+  private static final Duration PROPOSAL_LIMIT = Duration.ofSeconds(30);
+
+  private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(10);
+
+  private final VectorsContext node;
+  private final Fingerprints fingerprints;
+  private final Executor threads;
+
+  public VectorsFeature(VectorsContext node) {
+    this.node = node;
+    fingerprints = new Fingerprints(node);
+    // A comparison may wait for a download, which the shared pool cannot spare a thread for.
+    threads = node.runtime().blockingPool(node.shutdown(), "rhizome-vectors");
+  }
+
+  /**
+   * Imports a pushed model, unless it would give its name other vectors. Does not block.
+   *
+   * @param replace true if the operator wants other vectors, and all requests to switch at once
+   */
+  public CompletableFuture<ReadyModel> importModel(
+      SignedManifest pushed, List<BlobWriter> staged, boolean replace) {
+    if (!VectorProbe.embeds(pushed.manifest())) {
+      return node.models().importModel(pushed, staged);
+    }
+    String name = pushed.manifest().name();
+    long version = pushed.manifest().version();
+    return CompletableFuture.supplyAsync(() -> planPush(pushed, replace), threads)
+        .thenCompose(check -> node.models().importModel(pushed, staged, check))
+        .thenCompose(
+            ready -> {
+              if (replace) {
+                node.served().names().versions().switchAtOnce(name, version);
+              }
+              return node.decisions().saved().thenApply(saved -> ready);
+            });
+  }
+
+  /** Finds the vectors to compare with before the new version takes memory. */
+  private ModelTrials.Trial<Vectors> planPush(SignedManifest pushed, boolean replace) {
+    String name = pushed.manifest().name();
+    long version = pushed.manifest().version();
+    VectorRules rules = new VectorRules(new KnownVersions(List.of()));
+    Vectors now =
+        replace
+                || rules
+                    .mesh()
+                    .current(name)
+                    .filter(current -> stays(current, name, version))
+                    .isPresent()
+            ? Vectors.none(name)
+            : rules.currentVectors(name);
+    List<Map.Entry<VersionChoice, Vectors>> beside = new ArrayList<>();
+    for (VersionChoice choice : storedChoices()) {
+      if (choice.splits() && choice.model().equals(name) && choice.versions().contains(version)) {
+        choice.versions().stream()
+            .filter(other -> other != version)
+            .forEach(other -> beside.add(Map.entry(choice, fingerprints.of(name, other))));
+      }
+    }
+    return loaded -> {
+      Vectors next = fingerprints.probe(loaded);
+      VectorRules.requireSame(name, now, next);
+      for (Map.Entry<VersionChoice, Vectors> other : beside) {
+        VectorRules.requireUnmixed(other.getKey(), other.getValue(), next);
+      }
+      fingerprints.record(loaded, next);
+      return next;
+    };
+  }
+
+  /**
+   * Returns whether a push leaves its name alone, as one of an earlier version to a further node
+   * does.
+   */
+  private boolean stays(Target current, String name, long pushed) {
+    return current.model().equals(name)
+        && (pushed == current.version()
+            || (pushed < current.version()
+                && fingerprints.copiesOf(name).stream()
+                    .anyMatch(
+                        held -> held.version() == current.version() && held.state().isServed())));
+  }
+
+  private List<VersionChoice> storedChoices() {
+    return VersionChoice.KINDS.stream()
+        .flatMap(kind -> node.policy().snapshot().list(kind).values().stream())
+        .map(document -> VersionChoice.of(document.key(), document.body()))
+        .toList();
+  }
+
+  /**
+   * Checks a proposal. Anyone may send one, so only an operator's signature causes any work; voters
+   * refuse the others. Does not block.
+   */
+  public CompletableFuture<Void> checkProposal(Proposal proposal, boolean replace) {
+    if (proposal.changes().stream().noneMatch(VectorsFeature::choosesVersions)
+        || !isOfOperator(proposal)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> checked =
+        CompletableFuture.runAsync(
+            () -> {
+              try {
+                checkDocuments(
+                    new VectorRules(new KnownVersions(List.of())), proposal.changes(), replace);
+              } catch (ModelException e) {
+                throw new CompletionException(e);
+              }
+            },
+            threads);
+    return node.runtime()
+        .orTimeout(checked, PROPOSAL_LIMIT)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    ApiErrors.unwrap(failure) instanceof TimeoutException
+                        ? new ModelException(
+                            ModelException.Code.UNAVAILABLE,
+                            "this node is still fetching and running the versions, to compare their vectors; try again in a minute")
+                        : failure));
+  }
+
+  private static boolean choosesVersions(Change change) {
+    return VersionChoice.KINDS.contains(change.key().kind());
+  }
+
+  private boolean isOfOperator(Proposal proposal) {
+    Proof proof = proposal.proof();
+    try {
+      NodeId signer = NodeId.parse(proof.subject());
+      return node.enrolled().current().isOperator(signer)
+          && node.enrolled()
+              .current()
+              .verify(signer, proposal.signedBytes().toArray(), proof.signature().toArray());
+    } catch (IllegalArgumentException noKey) {
+      return false;
+    }
+  }
+
+  /**
+   * Checks a bundle before it is kept. Blocks.
+   *
+   * @param arriving its models, whose files are in the store
+   * @param switching those of them to which their names will move without a document
+   * @param next the policy that this node will have
+   */
+  public void checkBundle(
+      List<SignedManifest> arriving, List<SignedManifest> switching, PolicySnapshot next)
+      throws ModelException {
+    VectorRules rules = new VectorRules(new KnownVersions(arriving));
+    for (SignedManifest model : switching) {
+      Manifest manifest = model.manifest();
+      if (VectorProbe.embeds(manifest)
+          && rules
+              .mesh()
+              .current(manifest.name())
+              .filter(now -> now.version() < manifest.version())
+              .isPresent()) {
+        rules.checkMove(manifest.name(), manifest.name(), manifest.version());
+      }
+    }
+    PolicySnapshot own = node.policy().snapshot();
+    List<Change> changes = new ArrayList<>();
+    for (String kind : VersionChoice.KINDS) {
+      for (Resource document : next.list(kind).values()) {
+        if (!own.get(kind, document.key().name())
+            .map(Resource::body)
+            .equals(Optional.of(document.body()))) {
+          changes.add(Change.put(document.key(), document.body(), Change.ANY));
+        }
+      }
+      own.list(kind).values().stream()
+          .filter(document -> next.get(kind, document.key().name()).isEmpty())
+          .forEach(document -> changes.add(Change.delete(document.key(), Change.ANY)));
+    }
+    checkDocuments(rules, changes, false);
+  }
+
+  private void checkDocuments(VectorRules rules, List<Change> changes, boolean replace)
+      throws ModelException {
+    for (Change change : changes) {
+      String name = change.key().name();
+      if (!choosesVersions(change)) {
+        continue;
+      }
+      if (change.body() != null) {
+        rules.check(VersionChoice.of(change.key(), change.body()), replace);
+      } else if (!replace && !keepsDocument(change, changes)) {
+        long decided = node.served().names().versions().decided(name);
+        if (decided != 0) {
+          rules.checkMove(name, name, decided);
+        }
+      }
+    }
+  }
+
+  /** Returns whether the other kind of document still chooses a name's version after a deletion. */
+  private boolean keepsDocument(Change deletion, List<Change> changes) {
+    return storedChoices().stream()
+        .map(VersionChoice::document)
+        .filter(key -> key.name().equals(deletion.key().name()))
+        .anyMatch(
+            key ->
+                changes.stream()
+                    .noneMatch(change -> change.key().equals(key) && change.body() == null));
+  }
+
+  /** The mesh as one check sees it. Each version is looked up once. Not thread-safe. */
+  private final class KnownVersions implements VectorRules.Mesh {
+    private final List<SignedManifest> arriving;
+    private final Map<Target, Vectors> found = new HashMap<>();
+
+    KnownVersions(List<SignedManifest> arriving) {
+      this.arriving = arriving;
+    }
+
+    /** A name that no holder serves, as after an unload, keeps the vectors of its newest copy. */
+    @Override
+    public Optional<Target> current(String name) {
+      Target now = node.served().names().current(name, 0);
+      List<Long> versions = versionsOf(now.model());
+      long version = node.served().names().described(name, 0).version();
+      return (versions.contains(version)
+              ? Optional.of(version)
+              : versions.stream().max(Long::compare))
+          .map(existing -> new Target(now.model(), existing));
+    }
+
+    private List<Long> versionsOf(String model) {
+      try {
+        Fingerprints.await(
+            CompletableFuture.allOf(
+                node.decisions().heard(), node.served().far().findModel(model, 0)),
+            LOOKUP_LIMIT,
+            model);
+      } catch (ModelException e) {
+        log.debug("only the known copies of {} count: {}", model, e.getMessage());
+      }
+      return fingerprints.copiesOf(model).stream().map(Residency::version).toList();
+    }
+
+    private Optional<SignedManifest> findArriving(String model, long version) {
+      return arriving.stream()
+          .filter(
+              each -> each.manifest().name().equals(model) && each.manifest().version() == version)
+          .findFirst();
+    }
+
+    @Override
+    public boolean has(String model, long version) {
+      return findArriving(model, version).isPresent() || versionsOf(model).contains(version);
+    }
+
+    @Override
+    public Vectors vectorsOf(String model, long version) {
+      return found.computeIfAbsent(
+          new Target(model, version),
+          first ->
+              findArriving(model, version)
+                  .map(fingerprints::ofArriving)
+                  .orElseGet(() -> fingerprints.of(model, version)));
+    }
+  }
+}
