@@ -78,7 +78,8 @@ final class LargestRequests {
 
   private Kind embeddings(String name, List<String> texts) {
     String body =
-        "{\"model\":\"%s\",\"input\":[\"%s\"]}".formatted(TEXT_MODEL, String.join("\",\"", texts));
+        "{\"model\":\"%s\",\"truncate\":true,\"input\":[\"%s\"]}"
+            .formatted(TEXT_MODEL, String.join("\",\"", texts));
     return post(name, "/v1/embeddings", utf8(body), "Content-Type", "application/json");
   }
 
