@@ -145,6 +145,7 @@ nav:
       - design/routing.md
       - design/swarm.md
       - design/placement.md
+      - design/names.md
       - design/reports.md
       - design/policy.md
       - design/exactness.md
