@@ -4,6 +4,7 @@ package io.rhizome.storm.scenarios;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.storm.world.Http;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
 import java.time.Duration;
@@ -53,7 +54,9 @@ final class RolloutsScenario implements Scenario {
           .contains("good, version 1 to 2: completed\nwave 2 passed")
           .contains("failing, version 1 to 2: reverted\nwave 1 failed: the new version failed")
           .containsPattern("slow, version 1 to 2: reverted\nwave 1 failed: p.. latency");
-      assertThat(answers).contains("1 slow 2").doesNotContain("2 slow 2");
+      assertThat(answers)
+          .contains("1 slow 2", "1 failing refused")
+          .doesNotContain("2 slow 2", "2 failing refused");
 
       mesh.restart(3);
       askUntil(
@@ -98,7 +101,7 @@ final class RolloutsScenario implements Scenario {
         2, "timer", "failing", "--param", "service_millis=1", "--param", "scale_input=x");
   }
 
-  /** Sends requests through nodes 1 and 2, which must all succeed, until a node shows outcomes. */
+  /** Sends requests through nodes 1 and 2 until a node shows outcomes. */
   private void askUntil(ScriptedMesh mesh, int asked, Predicate<List<String>> condition) {
     World world = mesh.world();
     Duration end = world.now().plus(ScriptedMesh.LIMIT);
@@ -115,10 +118,12 @@ final class RolloutsScenario implements Scenario {
     } while (!condition.test(outcomes));
   }
 
+  /** Returns the version that answered. Only the failing version may refuse a request. */
   private static String infer(ScriptedMesh mesh, int node, String model) {
-    return ScriptedMesh.succeeded(mesh.infer(node, model, REQUEST, ScriptedMesh.LIMIT))
-        .get("model_version")
-        .asText();
+    Http.Answer answer = mesh.infer(node, model, REQUEST, ScriptedMesh.LIMIT);
+    return model.equals("failing") && answer.status() == 400
+        ? "refused"
+        : ScriptedMesh.succeeded(answer).get("model_version").asText();
   }
 
   private static List<String> outcomes(ScriptedMesh mesh, int node) {

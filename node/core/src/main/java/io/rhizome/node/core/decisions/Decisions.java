@@ -76,7 +76,8 @@ public final class Decisions {
   }
 
   private synchronized void requestWrite() {
-    if (!writeWaits) {
+    // A write that the executor has rejected never begins.
+    if (!writeWaits || write.isDone()) {
       writeWaits = true;
       write = write.exceptionally(failure -> null).thenRunAsync(this::save, writer);
     }

@@ -259,7 +259,10 @@ public final class NameVersions {
 
   private void settle(String model, Copies held, boolean heard) {
     if (held.all().isEmpty()) {
-      answering.put(model, new Answering(0, false, Set.of(), Set.of()));
+      // An engine may have taken the name of a removed model.
+      boolean ofEngines = copies.get().containsKey(model);
+      answering.compute(
+          model, (same, old) -> ofEngines ? new Answering(0, false, Set.of(), Set.of()) : null);
       return;
     }
     if (heard) {

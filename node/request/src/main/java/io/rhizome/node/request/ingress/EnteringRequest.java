@@ -265,9 +265,8 @@ final class EnteringRequest {
 
   InboundRequest inbound(byte[] message, @Nullable AttachedFrame frame) {
     int bytes = message.length + (frame == null ? 0 : frame.linkBytes());
-    TrialRequest trial = beginTrial();
     return new InboundRequest(
-        message, request(bytes), deadlineNanos(), timers, trace(), () -> trial, frame);
+        message, request(bytes), deadlineNanos(), timers, trace(), beginTrial(), frame);
   }
 
   InboundStream inbound(EngineRequest message, long deadlineNanos) {

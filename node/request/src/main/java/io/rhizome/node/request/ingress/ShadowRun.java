@@ -9,7 +9,6 @@ import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.names.AnswerComparer;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.names.OtherVersions;
 import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
@@ -125,7 +124,7 @@ final class ShadowRun implements Reply {
             parts.runtime().nanos() + parts.defaultTimeoutNanos(),
             inbound.timers(),
             null,
-            OtherVersions.NONE,
+            TrialRequest.NONE,
             inbound.frame());
     var unused = parts.serving().serveUncounted(second, new OtherReply(answer));
   }

@@ -188,7 +188,7 @@ final class TensorIngress {
   private void sendAsItIs() {
     InboundRequest inbound = request.inbound(message, body.frame());
     Reply client = sampled.around(new PermittedReply(reply, request.handOver()), inbound);
-    Reply compared = ShadowRun.around(client, parts, inbound.others().trial(), inbound);
+    Reply compared = ShadowRun.around(client, parts, inbound.trial(), inbound);
     request.call.set(
         parts.serving().serve(inbound, TruncationGuard.around(compared, parts, inbound)));
   }

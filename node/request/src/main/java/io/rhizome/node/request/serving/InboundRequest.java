@@ -4,7 +4,7 @@ package io.rhizome.node.request.serving;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.request.serving.names.OtherVersions;
+import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.Request;
 import java.util.Objects;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
  * @param timers the timers of the request's connection
  * @param caller the caller's trace context; null if there is none or tracing is off
- * @param others the fallback versions
+ * @param trial receives the outcome if a rollout measures the request
  * @param frame the content of the only input, if the message lacks it
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
@@ -30,16 +30,16 @@ public record InboundRequest(
     long deadlineNanos,
     Timers timers,
     @Nullable TraceContext caller,
-    OtherVersions others,
+    TrialRequest trial,
     @Nullable AttachedFrame frame) {
-  /** Creates a request without fallback versions. */
+  /** Creates a request that no rollout measures. */
   public InboundRequest(
       byte[] message,
       Request request,
       long deadlineNanos,
       Timers timers,
       @Nullable TraceContext caller) {
-    this(message, request, deadlineNanos, timers, caller, OtherVersions.NONE, null);
+    this(message, request, deadlineNanos, timers, caller, TrialRequest.NONE, null);
   }
 
   /** Encodes the frame on another thread, and then begins an attempt with the whole message. */
@@ -55,7 +55,7 @@ public record InboundRequest(
                     call.set(
                         attempt.apply(
                             new InboundRequest(
-                                whole, request, deadlineNanos, timers, caller, others, null)));
+                                whole, request, deadlineNanos, timers, caller, trial, null)));
                   } else {
                     onFailure.accept(AttachedFrame.errorOf(failure));
                   }

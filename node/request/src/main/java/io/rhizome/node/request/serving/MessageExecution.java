@@ -18,7 +18,6 @@ import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Step;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,11 +37,10 @@ final class MessageExecution extends RequestExecution implements Cancellable {
       InboundRequest inbound,
       Runnable release,
       Dispatch dispatch,
-      Function<InboundRequest, Dispatch> redispatch,
       Reply reply) {
     super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
     this.inbound = inbound;
-    this.trial = inbound.others().trial();
+    this.trial = inbound.trial();
 
     this.reply = reply;
   }

@@ -286,12 +286,12 @@ public final class Serving {
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),
             inbound.caller(),
-            inbound.others(),
+            inbound.trial(),
             inbound.frame());
     Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
     activeRequests.incrementAndGet();
     MessageExecution execution =
-        new MessageExecution(node, limited, () -> release(hold), dispatch, this::dispatch, reply);
+        new MessageExecution(node, limited, () -> release(hold), dispatch, reply);
     Sharing shares = sharingOf(node);
     if (shares == null || !shares.start(limited, limits, execution)) {
       execution.start();
@@ -444,10 +444,6 @@ public final class Serving {
   }
 
   /** Creates the dispatch for a request that falls back to another model version. */
-  private Dispatch dispatch(InboundRequest inbound) {
-    return dispatch(inbound.request(), inbound.deadlineNanos(), routing.limits(inbound.request()));
-  }
-
   private Dispatch dispatch(Request request, long deadlineNanos, RouteLimits limits) {
     return new Dispatch(
         request,

@@ -33,7 +33,6 @@ import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.serving.names.OtherVersions;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -134,8 +133,6 @@ final class ServingFixture {
   @Nullable TraceContext caller;
 
   /** The versions that may answer the next requests instead of the first. */
-  OtherVersions others = OtherVersions.NONE;
-
   ServingFixture() {
     this(null);
   }
@@ -308,8 +305,7 @@ final class ServingFixture {
     Client client = new Client();
     client.running =
         serving.serve(
-            new InboundRequest(
-                message, request, timers.now() + budget.toNanos(), timers, caller, others, null),
+            new InboundRequest(message, request, timers.now() + budget.toNanos(), timers, caller),
             client);
     return client;
   }
