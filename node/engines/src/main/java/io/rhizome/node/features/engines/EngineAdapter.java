@@ -79,15 +79,20 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
         : adapted;
   }
 
-  private AdaptedRequest fittingChat(AdaptedRequest adapted, Offer offer, Requester requester)
-      throws MalformedException {
+  private AdaptedRequest fittingChat(AdaptedRequest adapted, Offer offer, Requester requester) {
     EngineRequest request = adapted.request();
     OllamaModel model = offer.engine().ollamaModel(offer.model());
     if (model.takesUnchanged(request)) {
       return adapted;
     }
-    OllamaRequest own =
-        OllamaRequest.read(request, model.shown().thinks(), requester, wall()).orElse(null);
+    OllamaRequest own;
+    try {
+      own = OllamaRequest.read(request, model.shown().thinks(), requester, wall()).orElse(null);
+    } catch (MalformedException e) {
+      String why = String.valueOf(e.getMessage());
+      return AdaptedRequest.failing(
+          request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
+    }
     if (own == null) {
       return AdaptedRequest.failing(request, EngineFailure.noMemory());
     }

@@ -220,6 +220,19 @@ class WholeInputsTest {
   }
 
   @Test
+  void aChatThatIsTooLargeToCheckIsTheClientsFault() throws Exception {
+    attach(new SmallOllama(512, 8192));
+    byte[] body =
+        ("{\"model\":\"m\",\"messages\":[" + "0,".repeat(500_000) + "0]}").getBytes(UTF_8);
+    RecordedReply reply = new RecordedReply();
+
+    node.call("m", new EngineRequest("POST", CHAT, Map.of(), body), FakeRequester.ANONYMOUS, reply)
+        .request(1);
+
+    assertThat(reply.next()).startsWith("UNSUITABLE").endsWith("send less at once");
+  }
+
+  @Test
   void anyEnginesRefusalGetsOpenAisCode() throws Exception {
     attach(new RandomTextEngine("vllm", false));
 
