@@ -109,7 +109,7 @@ public enum ProblemKind {
       Severity.CRITICAL,
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),
   POLICY_UNPROTECTED(
-      Severity.INFO,
+      Severity.WARNING,
       "all members could verify policy, but the mesh is not [protected](protection.md) yet"),
   REVOCATION_UNCOMMITTED(
       Severity.WARNING,
