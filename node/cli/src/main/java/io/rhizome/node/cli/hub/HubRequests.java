@@ -7,6 +7,7 @@ import io.rhizome.node.base.outbound.HttpTarget;
 import io.rhizome.node.base.outbound.IncomingResponse;
 import io.rhizome.node.base.outbound.OutboundException;
 import io.rhizome.node.base.outbound.OutboundHttp;
+import io.rhizome.text.Urls;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -79,7 +80,12 @@ record HubRequests(
         }
         failure = "cannot be reached (" + e.getMessage() + ")";
       }
-      report.accept("%s %s; trying again in %d s".formatted(address.getHost(), failure, seconds));
+      report.accept(
+          "%s %s; trying again in %d s"
+              .formatted(
+                  Urls.authority(address).map(Urls.Authority::host).orElse("the server"),
+                  failure,
+                  seconds));
       pause.millis(Duration.ofSeconds(seconds).toMillis());
     }
   }

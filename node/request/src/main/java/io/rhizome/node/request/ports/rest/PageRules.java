@@ -2,6 +2,7 @@
 package io.rhizome.node.request.ports.rest;
 
 import io.netty.util.NetUtil;
+import io.rhizome.text.Urls;
 import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
@@ -117,8 +118,9 @@ public record PageRules(
   /** Returns a URL's host in lower case, or null. */
   private static @Nullable String host(String url) {
     try {
-      String host = URI.create(url).getHost();
-      return host == null ? null : host.toLowerCase(Locale.ROOT);
+      return Urls.authority(URI.create(url))
+          .map(server -> withoutPort(server.toString()))
+          .orElse(null);
     } catch (IllegalArgumentException e) {
       return null;
     }

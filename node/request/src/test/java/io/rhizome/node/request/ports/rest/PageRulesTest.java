@@ -58,4 +58,10 @@ class PageRulesTest {
   void refusesOtherPages(String origin) {
     assertThat(atHome).noneMatch(rules -> rules.allowsOrigin(origin));
   }
+
+  @Test
+  void knowsTheHostOfANamedOriginWithAnUnderscore() {
+    PageRules rules = PageRules.ofNode(List.of("http://My_app.example:80"), true, host -> false);
+    assertThat(rules.allowsAuthority("my_app.example:8000")).isTrue();
+  }
 }
