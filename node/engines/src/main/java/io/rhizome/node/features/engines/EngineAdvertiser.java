@@ -167,7 +167,12 @@ final class EngineAdvertiser {
         }
       }
     }
-    return "";
+    return weights
+        .absentOwner(model.model())
+        .map(
+            "a stored model has this name on %s, which is away; attach the engine with --name"
+                ::formatted)
+        .orElse("");
   }
 
   private static Residency readierOne(Residency some, Residency other) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
@@ -22,6 +23,7 @@ import io.rhizome.store.vectors.VectorFingerprint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +62,7 @@ final class EngineWeights {
 
   private List<String> attached = List.of();
   private volatile Map<String, NameHolders> peers = Map.of();
+  private volatile Map<String, String> storedAway = Map.of();
   private volatile boolean stale;
   private volatile boolean refusesChats;
   private volatile boolean waiting;
@@ -142,6 +145,30 @@ final class EngineWeights {
     return peers.getOrDefault(name, NameHolders.NONE);
   }
 
+  /** Returns an absent node that has a stored model of a name, as of the last review. */
+  Optional<String> absentOwner(String name) {
+    return Optional.ofNullable(storedAway.get(name));
+  }
+
+  /** Gossip shows a member's death before that member is listed as absent, so both are read. */
+  private Map<String, String> findStoredAway(MembershipView members) {
+    Map<String, String> owners = new HashMap<>();
+    for (Member member : members.members().values()) {
+      if (!member.status().usable() && !ports.isRevoked().test(member.id())) {
+        String name = member.state().labels().getOrDefault("name", member.id().shortName());
+        member.state().models().stream()
+            .filter(held -> !EngineResidency.isEngineModel(held))
+            .forEach(held -> owners.put(held.model(), name));
+      }
+    }
+    ports
+        .absent()
+        .get()
+        .filter(held -> !EngineResidency.isEngineModel(held.model()))
+        .forEach(held -> owners.put(held.model().model(), held.name()));
+    return owners;
+  }
+
   /** Returns the nodes that may get a request; empty if all may. */
   SortedSet<NodeId> eligibleHolders(String name, boolean embeds, List<Residency> advertised) {
     NameHolders others = peers(name);
@@ -179,6 +206,7 @@ final class EngineWeights {
     stale = false;
     reviewedNanos = ports.clock().getAsLong();
     peers = NameHolders.byName(members, ports.absent().get());
+    storedAway = findStoredAway(members);
     SortedMap<String, List<Own>> names = new TreeMap<>();
     keeper.held().forEach(held -> names.put(held.name(), List.of()));
     silent.removeAll(attached.stream().filter(url -> !isAttached(url)).toList());
@@ -203,7 +231,10 @@ final class EngineWeights {
     file.save(keeper.held());
     List<Own> all = names.values().stream().flatMap(List::stream).toList();
     refusesChats = all.stream().anyMatch(own -> otherWeights(own).isPresent());
-    waiting = refusesChats || keeper.held().stream().anyMatch(WeightsKeeper.Held::awaitsPeer);
+    waiting =
+        refusesChats
+            || names.keySet().stream().anyMatch(storedAway::containsKey)
+            || keeper.held().stream().anyMatch(WeightsKeeper.Held::awaitsPeer);
     for (Own own : all) {
       if (isWorthProbing(own)) {
         var unused = probe(own);

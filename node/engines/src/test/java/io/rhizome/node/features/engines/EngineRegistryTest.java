@@ -22,6 +22,7 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.models.AbsentHolders;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.features.engines.http.EngineAddress;
 import io.rhizome.node.features.engines.probe.EngineHealth;
@@ -46,7 +47,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -65,6 +65,7 @@ class EngineRegistryTest {
   private final AtomicLong nowNanos = new AtomicLong();
   private volatile String list = LIST;
   private boolean locationRules;
+  private List<AbsentHolders.Holding> absent = List.of();
   private List<Gpu> gpus = List.of();
   private MembershipView members = new MembershipView(SELF, 1, new TreeMap<>());
 
@@ -94,7 +95,7 @@ class EngineRegistryTest {
             new EngineRegistry.Dependencies(
                 new ParserThreads(LOOPS, Runnable::run),
                 () -> members,
-                Stream::empty,
+                () -> absent.stream(),
                 new Decisions(StateDirectory.open(dir), Runnable::run),
                 node -> false,
                 () -> "10.0.0.2",
@@ -622,10 +623,7 @@ class EngineRegistryTest {
     assertThat(engines.models()).isEmpty();
   }
 
-  /**
-   * Threat model: an attached engine cannot "take the name of a stored model while a node that
-   * holds it is up".
-   */
+  /** Threat model: an attached engine cannot "take the name of a stored model". */
   @Test
   void offersNoModelUnderTheNameOfAStoredOneThatAMemberHolds() throws Exception {
     members =
@@ -641,6 +639,28 @@ class EngineRegistryTest {
     members = new MembershipView(SELF, 3, new TreeMap<>());
     engines.tick();
 
+    assertThat(engines.models()).extracting(Residency::model).containsExactly("llama3.2-3b");
+  }
+
+  @Test
+  void offersNoModelUnderTheNameOfAStoredOneUntilItsAbsentHolderIsForgotten() throws Exception {
+    Residency stored = new Residency("llama3.2-3b", 1, "ab".repeat(32), Residency.State.READY);
+    NodeState state = membersWith(List.of(stored)).member(LOWER).orElseThrow().state();
+    Member dead = new Member(LOWER, Member.Status.DEAD, 1, state, 0);
+    members = new MembershipView(SELF, 2, new TreeMap<>(Map.of(LOWER, dead)));
+    EngineRegistry engines = engines();
+    attach(engines, engine("one"));
+    assertThat(engines.models()).isEmpty();
+
+    absent = List.of(new AbsentHolders.Holding(LOWER, "first", "", stored));
+    members = new MembershipView(SELF, 3, new TreeMap<>());
+    engines.tick();
+    assertThat(engines.models()).isEmpty();
+    assertThat(engines.list().get(0).models().get(0).hidden()).contains("on first, which is away");
+
+    absent = List.of();
+    nowNanos.addAndGet(10_000_000_000L);
+    engines.tick();
     assertThat(engines.models()).extracting(Residency::model).containsExactly("llama3.2-3b");
   }
 
