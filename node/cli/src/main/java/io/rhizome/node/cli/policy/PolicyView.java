@@ -15,6 +15,7 @@ import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.OperatorTrust;
+import io.rhizome.node.core.resources.RolloutSpec;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Renewers;
@@ -291,6 +292,7 @@ public final class PolicyView implements AutoCloseable {
           "%d resources would change; at most %d are committed at once: apply them in parts"
               .formatted(changes.size(), PolicyLimits.MAX_CHANGES));
     }
+    RolloutSpec.requireRoom(changes, snapshot());
     // Voters refuse a basis that has left their history, as after 1,024 commits of one command.
     long basis = knownVersion;
     for (Change change : changes) {

@@ -3,10 +3,38 @@ package io.rhizome.node.core.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.text.InputException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** The spec of a {@code Rollout} document, for the comparison of its revisions. */
 public record RolloutSpec(JsonNode json) {
+  /** Nodes run no more rollouts than this. */
+  public static final int MAX_ROLLOUTS = 256;
+
+  /** Throws {@link InputException} if changes would add a rollout that nodes would not run. */
+  public static void requireRoom(List<Change> changes, PolicySnapshot policy) {
+    String kind = Kind.ROLLOUT.text();
+    Set<String> names = new HashSet<>();
+    policy.list(kind).values().forEach(stored -> names.add(stored.key().name()));
+    boolean adds = false;
+    for (Change change : changes) {
+      if (change.key().kind().equals(kind) && change.body() == null) {
+        names.remove(change.key().name());
+      } else if (change.key().kind().equals(kind)) {
+        adds |= names.add(change.key().name());
+      }
+    }
+    if (adds && names.size() > MAX_ROLLOUTS) {
+      throw new InputException(
+          "the mesh would have %d rollouts, and the limit is %d; delete finished ones with: rhizome rollout rm MODEL"
+              .formatted(names.size(), MAX_ROLLOUTS));
+    }
+  }
+
   /** Reads a resource's body. */
   public static RolloutSpec of(String body) {
     return new RolloutSpec(CanonicalJson.read(body));

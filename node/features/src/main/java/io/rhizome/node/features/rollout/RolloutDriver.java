@@ -12,6 +12,7 @@ import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.RolloutSpec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -56,7 +57,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RolloutDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RolloutDriver.class);
-  static final int MAX_ROLLOUTS = 256;
   private static final Duration METERED_SAMPLES_PERIOD = Duration.ofSeconds(15);
   private static final Duration METERED_HEARTBEAT = Duration.ofHours(1);
 
@@ -169,10 +169,10 @@ public final class RolloutDriver implements AutoCloseable {
     Map<String, LiveRollout> next = new TreeMap<>();
     ignored.clear();
     for (Resource resource : resources) {
-      if (next.size() == MAX_ROLLOUTS) {
+      if (next.size() == RolloutSpec.MAX_ROLLOUTS) {
         ignored.add(
             "%s and later ones are ignored: the limit is %d rollouts; delete finished ones"
-                .formatted(resource.key(), MAX_ROLLOUTS));
+                .formatted(resource.key(), RolloutSpec.MAX_ROLLOUTS));
         break;
       }
       try {

@@ -10,6 +10,7 @@ import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.core.resources.RolloutSpec;
 import io.rhizome.v1.RolloutInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ final class RolloutReports {
       new GrowthLimit(
           ProblemKind.LIMIT_NEAR,
           "rollouts",
-          RolloutDriver.MAX_ROLLOUTS,
+          RolloutSpec.MAX_ROLLOUTS,
           "delete finished ones with `rhizome rollout rm MODEL`");
 
   private final EventSink events;

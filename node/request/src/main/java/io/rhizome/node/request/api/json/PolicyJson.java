@@ -16,6 +16,7 @@ import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PlannedChange;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.core.resources.RolloutSpec;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -149,6 +150,8 @@ public final class PolicyJson {
   public static ObjectNode plan(
       String mesh, PolicySnapshot policy, List<ResourceDocument> documents, List<FleetNode> nodes) {
     ObjectNode root = NODES.objectNode().put("mesh", mesh).put("basis", policy.version());
+    RolloutSpec.requireRoom(
+        documents.stream().map(each -> PlannedChange.of(each, policy).change()).toList(), policy);
     ArrayNode changes = root.putArray("changes");
     ApplyWarnings.of(documents, policy, nodes)
         .forEach(warning -> root.withArrayProperty("warnings").add(warning));
