@@ -10,6 +10,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.table.SavedText;
+import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -26,13 +27,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Job input with one item per file, for a model that decodes files. The file name becomes the id of
- * the request and its result.
+ * Job input with one item per file, for a model that decodes files. A file's path in the directory
+ * becomes the id of the request and its result.
  *
  * @param model the target model's metadata
- * @param files the files in {@linkplain NaturalOrder natural order}
+ * @param files the files in {@linkplain NaturalOrder natural order}, those of a directory before
+ *     those below it
  */
-record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> warn)
+record JobFiles(
+    ModelMetadataResponse model, Path directory, List<Path> files, Consumer<String> warn)
     implements JobInput {
   /** Files that Windows creates in image directories. Other systems do not hide them. */
   private static final Set<String> HIDDEN_ON_WINDOWS = Set.of("thumbs.db", "desktop.ini");
@@ -41,30 +44,40 @@ record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> 
     files = List.copyOf(files);
   }
 
-  /** The regular files of that directory, without hidden ones. */
+  /** The regular files in and below a directory, without hidden ones. */
   static JobFiles in(Path directory, Supplier<ModelMetadataResponse> model, Consumer<String> warn)
       throws IOException {
     List<Path> files = new ArrayList<>();
-    int folders = 0;
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
-      for (Path file : entries) {
-        if (Files.isRegularFile(file) && !isHidden(file)) {
-          files.add(file);
-        } else if (Files.isDirectory(file) && !isHidden(file)) {
-          folders++;
-        }
-      }
-    }
-    if (folders > 0) {
-      warn.accept(
-          "warning: %s: subdirectories are skipped (%d); submit each as a job of its own"
-              .formatted(directory, folders));
-    }
+    collect(directory, files);
     if (files.isEmpty()) {
       throw new ConfigException(directory + ": has no files, or hidden ones only");
     }
-    files.sort(Comparator.comparing(JobFiles::name, new NaturalOrder()));
-    return new JobFiles(model.get(), files, warn);
+    return new JobFiles(model.get(), directory, files, warn);
+  }
+
+  private static void collect(Path directory, List<Path> files) throws IOException {
+    List<Path> entries = new ArrayList<>();
+    try (DirectoryStream<Path> listing = Files.newDirectoryStream(directory)) {
+      for (Path entry : listing) {
+        if ((Files.isRegularFile(entry) || Files.isDirectory(entry)) && !isHidden(entry)) {
+          entries.add(entry);
+        }
+      }
+    }
+    entries.sort(Comparator.comparing(JobFiles::name, new NaturalOrder()));
+    entries.stream().filter(Files::isRegularFile).forEach(files::add);
+    for (Path folder : entries.stream().filter(Files::isDirectory).toList()) {
+      if (Files.isSymbolicLink(folder)) {
+        throw new ConfigException(
+            folder
+                + ": is a link to a directory; remove the link, and submit its target as a job of its own");
+      }
+      collect(folder, files);
+    }
+  }
+
+  private String idOf(Path file) {
+    return directory.relativize(file).toString().replace(File.separatorChar, '/');
   }
 
   private static boolean isHidden(Path file) throws IOException {
@@ -78,7 +91,7 @@ record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> 
   /** Converts a text to UTF-8. A file that is no text is sent as it is, and fails as an item. */
   private ByteString content(Path path) throws IOException {
     if (model.getInputsCount() == 1 && model.getInputs(0).getName().equals(TaskOutputs.TEXT)) {
-      try (Reader text = SavedText.of(name(path), path, warn).open()) {
+      try (Reader text = SavedText.of(idOf(path), path, warn).open()) {
         StringWriter whole = new StringWriter();
         text.transferTo(whole);
         return ByteString.copyFromUtf8(whole.toString());
@@ -105,7 +118,7 @@ record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> 
           "the directory has %d files, but %d are already uploaded: pass the original input or another --id"
               .formatted(files.size(), first));
     }
-    long before = new JobFiles(model, files.subList(0, first), warn).bytes();
+    long before = new JobFiles(model, directory, files.subList(0, first), warn).bytes();
     return new Items() {
       private int at = first;
       private long read = before;
@@ -119,7 +132,7 @@ record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> 
         ByteString file = content(path);
         at++;
         read += Files.size(path);
-        return MediaRequest.of(model, List.of(file)).setId(name(path)).build();
+        return MediaRequest.of(model, List.of(file)).setId(idOf(path)).build();
       }
 
       @Override

@@ -123,13 +123,14 @@ class JobTextsTest {
   }
 
   @Test
-  void convertsTheTextsOfADirectoryAndNamesWhatItSkips() throws IOException {
+  void convertsTheTextsOfADirectoryAndOfThoseBelowIt() throws IOException {
     file("a.txt", "é", "UTF-16");
     file("b.txt", "€", "windows-1252");
-    Files.createDirectory(dir.resolve("more"));
+    Files.createDirectory(dir.resolve("a"));
+    file("a/b.txt", "below", "UTF-8");
 
-    assertThat(texts(dir, "")).containsExactly("é", "€");
-    assertThat(warnings.get(0)).contains("subdirectories are skipped");
+    assertThat(texts(dir, "")).containsExactly("é", "€", "below");
+    assertThat(items(dir, "", 1)).map(ModelInferRequest::getId).containsExactly("b.txt", "a/b.txt");
   }
 
   @Test
