@@ -59,7 +59,7 @@ final class DeclaredSteps implements AutoCloseable {
   private final TopClasses topClasses;
   private final OptionalInputs optional;
   private final @Nullable TableRequests table;
-  private final boolean isOldConversion;
+  private final @Nullable OldConversion oldConversion;
   private final boolean predicts;
   private final int tokenLimit;
 
@@ -73,7 +73,8 @@ final class DeclaredSteps implements AutoCloseable {
         TableSchema.isIn(manifest)
             ? new TableRequests(TableSchema.read(directory), manifest.inputs())
             : null;
-    this.isOldConversion = OldConversion.isIn(manifest, directory);
+    this.oldConversion =
+        table == null ? OldConversion.find(manifest, directory).orElse(null) : null;
     this.predicts = MethodOutputs.isPrediction(manifest.outputs().get(0).name());
     this.topClasses = new TopClasses(manifest, directory);
     this.classifier =
@@ -175,8 +176,8 @@ final class DeclaredSteps implements AutoCloseable {
 
   /** Fails with {@code INVALID_ARGUMENT} if the model may answer a checked row wrongly. */
   void requireExactRows(List<Tensor> inputs) throws InferenceException {
-    if (isOldConversion) {
-      OldConversion.check(manifest.name(), inputs);
+    if (oldConversion != null) {
+      oldConversion.check(manifest.name(), inputs);
     }
   }
 

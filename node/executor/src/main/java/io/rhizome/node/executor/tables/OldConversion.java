@@ -20,15 +20,28 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The models of tables that release 0.5 converted. They round numbers to 32 bits, answer rows that
- * their originals refuse, and lower two capitals otherwise than Python. Nothing records what the
- * original does, so every row that may be affected is refused.
+ * The models that earlier releases accepted although they may answer otherwise than their
+ * originals. Nothing records what the original does, so every row that may be affected is refused,
+ * if a node can tell.
  */
-public final class OldConversion {
+public enum OldConversion {
+  /**
+   * Release 0.5 converted a model of tables. It rounds numbers to 32 bits, answers rows that its
+   * original refuses, and lowers two capitals otherwise than Python.
+   */
+  RELEASE_0_5,
+
+  /** skl2onnx exported a vectorizer with its default pattern, which finds only words of ASCII. */
+  ASCII_WORDS,
+
+  /** Release 0.6 converted nearest neighbours. Only the model could tell that a row is tied. */
+  UNCHECKED_TIES;
+
   private static final String FILE = "model.onnx";
 
   /** The start of such an ONNX file: IR version 8, and the name of its producer. */
@@ -37,34 +50,84 @@ public final class OldConversion {
   private static final Pattern FIRST_OUTPUT =
       Pattern.compile("(output_)*(label|prediction|features)");
 
+  /** The text of an attribute, with its tag and length. */
+  private static final String ASCII_PATTERN = "\042\015[a-zA-Z0-9_]+";
+
+  /** The name of an attribute of TopK, which a conversion sets only to search for neighbours. */
+  private static final String NEIGHBOUR_SEARCH = "\012\007largest\030";
+
+  /** The name that {@code graphs.py} gives to its check for ties. */
+  private static final String TIE_CHECK = "/refuse_tie";
+
+  private static final Pattern OTHER_LETTER = Pattern.compile("[\\p{L}\\p{N}&&[^\\p{ASCII}]]");
+
+  private static final int CHUNK_BYTES = 64 << 10;
+
   /** From here on, FP32 lacks some whole numbers. */
   private static final float MAX_EXACT = 1 << 24;
 
   /** A number with more digits has probably lost further ones on its way into FP32. */
   private static final MathContext EXACT_DIGITS = MathContext.DECIMAL32;
 
-  private OldConversion() {}
-
   /** Returns whether the manifest may be of such a model. Reads no file. */
   public static boolean isSuspect(Manifest model) {
-    return FIRST_OUTPUT.matcher(model.outputs().get(0).name()).matches()
-        && model.files().stream().anyMatch(file -> file.name().equals(FILE))
-        && !TableSchema.isIn(model);
+    return model.files().stream().anyMatch(file -> file.name().equals(FILE))
+        && (TableSchema.isIn(model) || predicts(model) || readsTexts(model));
   }
 
-  /** Returns whether the files in a directory are such a model. Blocks. */
-  public static boolean isIn(Manifest model, Path directory) throws IOException {
+  private static boolean predicts(Manifest model) {
+    return FIRST_OUTPUT.matcher(model.outputs().get(0).name()).matches();
+  }
+
+  private static boolean readsTexts(Manifest model) {
+    return model.task() == null
+        && model.inputs().stream().anyMatch(input -> input.datatype() == Datatype.BYTES);
+  }
+
+  /** Returns the fault of the model whose files are in a directory, if it has one. Blocks. */
+  public static Optional<OldConversion> find(Manifest model, Path directory) throws IOException {
     if (!isSuspect(model)) {
-      return false;
+      return Optional.empty();
     }
-    try (InputStream file = Files.newInputStream(directory.resolve(FILE))) {
-      return Arrays.equals(file.readNBytes(START.length), START);
+    Path file = directory.resolve(FILE);
+    if (TableSchema.isIn(model)) {
+      return contains(file, NEIGHBOUR_SEARCH) && !contains(file, TIE_CHECK)
+          ? Optional.of(UNCHECKED_TIES)
+          : Optional.empty();
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      if (predicts(model) && Arrays.equals(in.readNBytes(START.length), START)) {
+        return Optional.of(RELEASE_0_5);
+      }
+    }
+    return readsTexts(model) && contains(file, ASCII_PATTERN)
+        ? Optional.of(ASCII_WORDS)
+        : Optional.empty();
+  }
+
+  private static boolean contains(Path file, String bytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      String window = "";
+      for (byte[] chunk = in.readNBytes(CHUNK_BYTES);
+          chunk.length > 0;
+          chunk = in.readNBytes(CHUNK_BYTES)) {
+        window =
+            window.substring(Math.max(0, window.length() - bytes.length()))
+                + new String(chunk, StandardCharsets.ISO_8859_1);
+        if (window.contains(bytes)) {
+          return true;
+        }
+      }
+      return false;
     }
   }
 
   /** Fails with {@code INVALID_ARGUMENT} at the first value that the model may read wrongly. */
-  public static void check(String model, List<Tensor> inputs) throws InferenceException {
+  public void check(String model, List<Tensor> inputs) throws InferenceException {
     for (Tensor input : inputs) {
+      if (this == UNCHECKED_TIES || (this == ASCII_WORDS && input.datatype() != Datatype.BYTES)) {
+        continue;
+      }
       long count = Tensors.elements(input.shape());
       TensorNumbers numbers = input.datatype() == Datatype.BYTES ? null : TensorNumbers.of(input);
       ByteBuffer texts = input.data().slice().order(ByteOrder.LITTLE_ENDIAN);
@@ -76,8 +139,15 @@ public final class OldConversion {
         if (fault != null) {
           throw new InferenceException(
               Code.INVALID_ARGUMENT,
-              "row %d, input '%s': release 0.5 converted this model, so it may answer wrongly for %s; convert its file again: `rhizome model push FILE --name %s --trust-code`"
-                  .formatted(i / (count / input.shape().get(0)), input.name(), fault, model));
+              "row %d, input '%s': %s, so it may answer wrongly for %s; push its original file: `rhizome model push FILE --name %s --trust-code`"
+                  .formatted(
+                      i / (count / input.shape().get(0)),
+                      input.name(),
+                      this == RELEASE_0_5
+                          ? "release 0.5 converted this model"
+                          : "this model finds only words of ASCII",
+                      fault,
+                      model));
         }
       }
     }
@@ -94,7 +164,12 @@ public final class OldConversion {
   }
 
   /** A vectorizer reads the input {@code text}, and an empty text is then not a missing one. */
-  private static @Nullable String faultOf(ByteBuffer utf8, boolean holdsWords) {
+  private @Nullable String faultOf(ByteBuffer utf8, boolean holdsWords) {
+    if (this == ASCII_WORDS) {
+      return OTHER_LETTER.matcher(StandardCharsets.UTF_8.decode(utf8)).find()
+          ? "other letters or digits"
+          : null;
+    }
     if (!utf8.hasRemaining()) {
       return holdsWords ? null : "a missing value";
     }

@@ -91,8 +91,26 @@ class RefusedRowsTest {
     for (String text : List.of("ΟΔΟΣ", "İzmir", "")) {
       Tensor cities = ByteStrings.ofTexts("city", List.of(2L, 1L), List.of("Köln", text));
 
-      assertThatThrownBy(() -> OldConversion.check("m", List.of(cities)))
+      assertThatThrownBy(() -> OldConversion.RELEASE_0_5.check("m", List.of(cities)))
           .hasMessageStartingWith("row 1, input 'city'");
     }
+  }
+
+  @Test
+  void aVectorizerOfAsciiWordsRefusesOtherLetters() throws Exception {
+    // The pattern lies across two chunks of the search.
+    Files.writeString(folder.resolve("model.onnx"), " ".repeat(65_530) + "\042\015[a-zA-Z0-9_]+");
+    await(
+        executor.load(
+            id("m"),
+            manifest("echo", "model.onnx", "X:BYTES[-1]", "y:BYTES[-1]"),
+            folder,
+            Device.CPU));
+    Tensor plain = ByteStrings.ofTexts("X", List.of(2L), List.of("", "it’s 5 €"));
+    Tensor other = ByteStrings.ofTexts("X", List.of(2L), List.of("Bonn", "Köln"));
+
+    assertThat(infer(executor, request(id("m"), plain)).outputs()).hasSize(1);
+    assertThat(infer(executor, request(id("m"), other)).failure())
+        .hasMessageContainingAll("row 1, input 'X'", "words of ASCII", "model push");
   }
 }

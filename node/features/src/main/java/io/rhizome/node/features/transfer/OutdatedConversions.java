@@ -8,6 +8,7 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,15 +18,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Finds the models of tables that release 0.5 converted. See {@link OldConversion}. Thread-safe.
- */
+/** Finds the stored models that are an {@link OldConversion}. Thread-safe. */
 final class OutdatedConversions {
   private static final Logger log = LoggerFactory.getLogger(OutdatedConversions.class);
 
@@ -36,7 +33,7 @@ final class OutdatedConversions {
 
   private final Directories directories;
   private final Executor blocking;
-  private final Map<Digest, CompletableFuture<Optional<Boolean>>> verdicts = new HashMap<>();
+  private final Map<Digest, CompletableFuture<Optional<OldConversion>>> verdicts = new HashMap<>();
 
   OutdatedConversions(Directories directories, Executor blocking) {
     this.directories = directories;
@@ -56,52 +53,55 @@ final class OutdatedConversions {
                     isLoaded.test(model.manifest())
                         || stored.stream()
                             .noneMatch(other -> replaces(other.manifest(), model.manifest())))
+            .sorted(Comparator.comparingLong(model -> model.manifest().version()))
             .toList();
     verdicts.keySet().retainAll(suspects.stream().map(SignedManifest::id).toList());
-    verdicts.values().removeIf(verdict -> verdict.isDone() && verdict.join().isEmpty());
-    return suspects.stream()
-        .filter(
-            model ->
-                verdicts
-                    .computeIfAbsent(
-                        model.id(),
-                        id -> CompletableFuture.supplyAsync(() -> wasConverted(model), blocking))
-                    .getNow(Optional.empty())
-                    .orElse(false))
-        .map(SignedManifest::manifest)
-        .collect(
-            Collectors.toMap(
-                Manifest::name,
-                model -> model,
-                BinaryOperator.maxBy(Comparator.comparingLong(Manifest::version)),
-                TreeMap::new))
-        .values()
-        .stream()
-        .map(OutdatedConversions::problem)
-        .toList();
+    verdicts.values().removeIf(CompletableFuture::isCompletedExceptionally);
+    Map<String, Problem> byName = new TreeMap<>();
+    for (SignedManifest model : suspects) {
+      CompletableFuture<Optional<OldConversion>> verdict =
+          verdicts.computeIfAbsent(
+              model.id(), id -> CompletableFuture.supplyAsync(() -> examine(model), blocking));
+      verdict
+          .exceptionally(unreadable -> Optional.empty())
+          .getNow(Optional.empty())
+          .ifPresent(
+              fault -> byName.put(model.manifest().name(), problem(model.manifest(), fault)));
+    }
+    return List.copyOf(byName.values());
   }
 
   private static boolean replaces(Manifest other, Manifest model) {
     return other.name().equals(model.name()) && other.version() > model.version();
   }
 
-  /** Returns empty if the file cannot be read now. */
-  private Optional<Boolean> wasConverted(SignedManifest model) {
+  /** Fails if the file cannot be read now. */
+  private Optional<OldConversion> examine(SignedManifest model) {
     try {
-      return Optional.of(OldConversion.isIn(model.manifest(), directories.of(model)));
+      return OldConversion.find(model.manifest(), directories.of(model));
     } catch (IOException e) {
-      log.debug("cannot tell whether release 0.5 converted {}: {}", model, e.toString());
-      return Optional.empty();
+      log.debug("cannot tell whether {} is an old conversion: {}", model, e.toString());
+      throw new UncheckedIOException(e);
     }
   }
 
-  private static Problem problem(Manifest model) {
+  private static Problem problem(Manifest model, OldConversion fault) {
+    String version = "model " + model.name() + " version " + model.version();
     return ProblemKind.CONVERSION_OUTDATED.of(
         model.name(),
         "",
-        "release 0.5 converted model %s version %d, so it refuses rows with long numbers, missing values and some capitals"
-            .formatted(model.name(), model.version()),
-        "once all nodes are upgraded, convert its file again: `rhizome model push FILE --name %s --trust-code`; then move its requests to the new version, and unload this one"
+        switch (fault) {
+          case RELEASE_0_5 ->
+              "release 0.5 converted %s, so it refuses rows with long numbers, missing values and some capitals"
+                  .formatted(version);
+          case ASCII_WORDS ->
+              "the vectorizer of %s finds only words of ASCII, so it refuses texts with other letters"
+                  .formatted(version);
+          case UNCHECKED_TIES ->
+              "release 0.6 converted %s, so among equally near neighbours it may choose otherwise than scikit-learn"
+                  .formatted(version);
+        },
+        "once all nodes are upgraded, convert its original file again: `rhizome model push FILE --name %s --trust-code`; then move its requests to the new version, and unload this one"
             .formatted(model.name()));
   }
 }
