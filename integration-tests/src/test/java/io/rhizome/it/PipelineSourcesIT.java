@@ -189,16 +189,16 @@ final class PipelineSourcesIT {
   @Test
   @Order(4)
   void aBacklogBeyondTheBrokersQueueFollowsItsPipelineInOrder() throws Exception {
-    List<String> readings = IntStream.range(0, 1_500).mapToObj("[%d]"::formatted).toList();
+    List<String> readings = IntStream.range(0, 1_100).mapToObj("[%d]"::formatted).toList();
     apply(meters("node-1", "absent"));
     doorBroker.awaitSubscriber("meters");
-    doorBroker.publish("meters", readings.subList(0, 1_400));
+    doorBroker.publish("meters", readings.subList(0, 1_080));
     await()
         .until(
-            () -> mesh.operate(1, "pipeline", "status", "meters").out().contains("queued: 1400 "));
+            () -> mesh.operate(1, "pipeline", "status", "meters").out().contains("queued: 1080 "));
 
     apply(meters("node-2", "echo"));
-    doorBroker.publish("meters", readings.subList(1_400, 1_500));
+    doorBroker.publish("meters", readings.subList(1_080, 1_100));
 
     await().until(() -> ids(results("meters")).size() >= readings.size());
     assertThat(

@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -88,6 +90,9 @@ final class LocalPipeline implements AutoCloseable {
 
   /** The results that each sink has taken, by its name. */
   private final Map<String, Sent> sent = new ConcurrentHashMap<>();
+
+  /** The nodes that have messages for the owner, and the time at which each last said so. */
+  private final SortedMap<NodeId, Long> formerOwners = new TreeMap<>();
 
   private record Sent(long total, long inLastRound) {}
 
@@ -228,6 +233,16 @@ final class LocalPipeline implements AutoCloseable {
       moveObstacle = "";
     }
     return nowNanos - unstrandedNanos;
+  }
+
+  void onFormerOwner(long nowNanos, NodeId node) {
+    formerOwners.put(node, nowNanos);
+  }
+
+  /** Returns the nodes that need the owner's claims, although they may no longer be candidates. */
+  List<NodeId> formerOwners(long nowNanos) {
+    formerOwners.values().removeIf(heard -> nowNanos - heard > Ownership.LEASE_NANOS);
+    return List.copyOf(formerOwners.keySet());
   }
 
   Optional<NodeId> flowingPeer(long nowNanos) {

@@ -232,8 +232,14 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       if (!stopping) {
         afterRound.accept(pipeline);
       }
-      boolean moving =
-          !stopping && pipeline.hasStrandedMessages() && pipeline.moveObstacle().isEmpty();
+      boolean moving = !stopping && pipeline.hasStrandedMessages();
+      for (NodeId peer : pipeline.formerOwners(now)) {
+        if (claim != null) {
+          claims
+              .computeIfAbsent(peer, first -> PipelineClaims.newBuilder())
+              .putByPipeline(pipeline.spec.name(), claim);
+        }
+      }
       for (NodeId peer : candidates) {
         if (peer.equals(node.id()) || (claim == null && !moving && pin.isEmpty())) {
           continue;
@@ -242,7 +248,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
             claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
         pin.ifPresent(known -> toPeer.putPins(pipeline.spec.name(), known));
         if (moving) {
-          toPeer.addMoving(pipeline.spec.name());
+          toPeer.putMoving(pipeline.spec.name(), pipeline.moveObstacle().isEmpty());
         }
         if (claim != null) {
           toPeer.putByPipeline(pipeline.spec.name(), claim);
@@ -272,7 +278,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         rounds.submit(
             () -> {
               claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
-              claims.getMovingList().forEach(name -> onMoving(from, name));
+              claims.getMovingMap().forEach((name, soon) -> onMoving(from, name, soon));
               claims
                   .getByPipelineMap()
                   .forEach((name, claim) -> onClaim(from, name, claim, claims));
@@ -288,11 +294,14 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
-  private void onMoving(NodeId from, String name) {
+  private void onMoving(NodeId from, String name, boolean soon) {
     LocalPipeline pipeline = pipelines.get(name);
     if (pipeline != null
         && sites.objectionToResults(pipeline.spec, from, node.enrolled()).isEmpty()) {
-      pipeline.expectOlderMessages();
+      pipeline.onFormerOwner(node.runtime().nanos(), from);
+      if (soon) {
+        pipeline.expectOlderMessages();
+      }
     }
   }
 

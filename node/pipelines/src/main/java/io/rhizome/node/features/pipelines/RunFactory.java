@@ -102,6 +102,7 @@ final class RunFactory {
   MessageQueues messages(PipelineSpec spec) throws IOException {
     return new MessageQueues(
         queueDirectory().resolve(spec.name()),
+        spec.sinks().size(),
         MessageQueues.MAX_BYTES,
         () -> sites.objectionToData(spec, pipelines.get(), node.id()),
         runtime()::nanos);

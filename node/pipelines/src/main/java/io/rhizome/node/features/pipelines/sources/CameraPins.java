@@ -13,9 +13,12 @@ public interface CameraPins {
    */
   CameraPin pinIfAbsent(CameraPin shown);
 
-  /** Names a camera by its host and port, so that another path keeps the pin. */
+  /**
+   * Names a camera by its host and port, so that another path keeps the pin; empty without a host.
+   */
   static String cameraOf(URI url) {
-    ServerAddress server = ServerAddress.of(url, CameraRelay.PORT).orElseThrow();
-    return server.host().toLowerCase(Locale.ROOT) + ":" + server.port();
+    return ServerAddress.of(url, CameraRelay.PORT)
+        .map(server -> server.host().toLowerCase(Locale.ROOT) + ":" + server.port())
+        .orElse("");
   }
 }

@@ -4,11 +4,14 @@ package io.rhizome.node.features.pipelines.sources;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.queue.QueueLosses;
 import io.rhizome.node.core.resources.BacklogLosses;
+import io.rhizome.store.DiskReserve;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -24,6 +27,9 @@ public final class MessageQueues {
   /** A former owner announces its messages each second, until all have moved. */
   private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** A result has up to this much besides the snapshot of its message. */
+  private static final long RESULT_BYTES = 1 << 20;
+
   /** The messages that this node took from the broker. */
   final DiskQueue own;
 
@@ -34,6 +40,9 @@ public final class MessageQueues {
 
   private final Supplier<Optional<String>> objection;
   private final LongSupplier nanos;
+  private final DiskReserve reserve;
+  private final int sinks;
+  private final AtomicLong largestBytes = new AtomicLong();
   private volatile long expectedUntilNanos;
 
   /** The reason why messages neither reach the disk nor leave it; empty if there is none. */
@@ -43,14 +52,21 @@ public final class MessageQueues {
    * Opens the queues of earlier runs. Blocks.
    *
    * @param directory the pipeline's directory, which has the queues of its sinks too
+   * @param sinks the number of those queues
    * @param objection returns the rule of policy that keeps the pipeline's data from this node
    */
   public MessageQueues(
-      Path directory, long maxBytes, Supplier<Optional<String>> objection, LongSupplier nanos)
+      Path directory,
+      int sinks,
+      long maxBytes,
+      Supplier<Optional<String>> objection,
+      LongSupplier nanos)
       throws IOException {
     own = open(directory.resolve(BacklogLosses.OWN_MESSAGES), maxBytes);
     moved = open(directory.resolve(BacklogLosses.MOVED_MESSAGES), maxBytes);
     losses = new QueueLosses("messages", own, moved);
+    reserve = DiskReserve.of(directory);
+    this.sinks = sinks;
     this.objection = objection;
     this.nanos = nanos;
     expectedUntilNanos = nanos.getAsLong();
@@ -78,6 +94,7 @@ public final class MessageQueues {
   /** Forces a former owner's messages to disk, or throws and keeps none. Blocks. */
   public void addMoved(List<byte[]> records) throws IOException {
     expectOlder();
+    requireRoomForResults(records);
     moved.append(records);
   }
 
@@ -96,7 +113,18 @@ public final class MessageQueues {
     if (rule.isPresent()) {
       throw new IOException("policy keeps its data off this node's disk: " + rule.get());
     }
+    requireRoomForResults(records);
     return own.append(records);
+  }
+
+  /** Messages that filled the disk could never leave it, because their results would not fit. */
+  private void requireRoomForResults(List<byte[]> records) throws IOException {
+    if (sinks > 0) {
+      LongSummaryStatistics sizes =
+          records.stream().mapToLong(record -> record.length).summaryStatistics();
+      long largest = largestBytes.accumulateAndGet(sizes.getMax(), Math::max);
+      reserve.require(sizes.getSum() + sinks * (2 * largest + RESULT_BYTES));
+    }
   }
 
   void setObstacle(String reason) {

@@ -37,7 +37,7 @@ final class MessageBufferTest {
 
   @BeforeEach
   void open() throws IOException {
-    queues = new MessageQueues(directory, BOUND, () -> rule, () -> nanos);
+    queues = new MessageQueues(directory, 1, BOUND, () -> rule, () -> nanos);
     InputMemory.Share memory = new InputMemory(8 << 20, 1 << 20).newShare();
     buffer = new MessageBuffer(queues, memory, () -> dropped++, () -> nanos, () -> 0);
   }
