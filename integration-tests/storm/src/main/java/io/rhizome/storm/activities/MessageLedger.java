@@ -3,6 +3,7 @@ package io.rhizome.storm.activities;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.World;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +17,7 @@ import java.util.TreeMap;
 /**
  * Compares the results at one pipeline's sink with the messages that the broker has accepted.
  * Messages repeat their values, so only the ids tell a duplicate from another message: a value must
- * have as many ids as messages.
+ * have as many ids as messages. While one node reads the topic, the values must not fall.
  */
 final class MessageLedger {
   private final Stage stage;
@@ -26,6 +27,9 @@ final class MessageLedger {
   private final Map<Long, Set<String>> ids = new HashMap<>();
   private final Map<String, Long> values = new HashMap<>();
 
+  /** The highest value with a result, of the messages that each connection alone has had. */
+  private final Map<MessageTrail.Connection, Long> highest = new HashMap<>();
+
   MessageLedger(Stage stage, String pipeline) {
     this.stage = stage;
     this.pipeline = pipeline;
@@ -34,6 +38,26 @@ final class MessageLedger {
 
   void onAccepted(long value, MessageTrail trail) {
     messages.computeIfAbsent(value, first -> new ArrayList<>()).add(trail);
+  }
+
+  /** Notes that another node reads the topic now, which gets the messages without a result. */
+  void onNewOwner(MeshNode node) {
+    messages.forEach(
+        (value, trails) -> {
+          if (ids.getOrDefault(value, Set.of()).size() < trails.size()) {
+            trails.stream().filter(MessageTrail::wasSent).forEach(trail -> trail.onNewOwner(node));
+          }
+        });
+  }
+
+  private void checkOrder(long value, List<MessageTrail> trails, JsonNode result) {
+    var connections = trails.stream().map(MessageTrail::onlyConnection).distinct().toList();
+    if (connections.size() == 1
+        && connections.get(0).isPresent()
+        && highest.merge(connections.get(0).get(), value, Math::max) > value) {
+      world.violation(
+          "a connection's messages get their results in order", result + " after " + trails);
+    }
   }
 
   void onResult(JsonNode result) {
@@ -55,6 +79,7 @@ final class MessageLedger {
     } else if (known.size() > trails.stream().mapToInt(trail -> trail.mostIds(stage)).sum()) {
       world.violation("a result that comes twice has the same id", result + " after " + trails);
     } else {
+      checkOrder(value, trails, result);
       world.reached(
           known.size() > trails.size()
               ? "a redelivery in doubt gets a new id"

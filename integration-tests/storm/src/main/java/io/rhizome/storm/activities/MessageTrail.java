@@ -6,7 +6,10 @@ import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ final class MessageTrail {
   private static final Duration NOTES_LIFE = Duration.ofSeconds(115);
 
   private final List<Connection> connections = new ArrayList<>();
+
+  /** The nodes that read the topic later, and to which a queued message may have moved. */
+  private final Set<MeshNode> laterOwners = new LinkedHashSet<>();
 
   /** A node's connection to the broker, as the broker sees it. */
   static final class Connection {
@@ -48,6 +54,21 @@ final class MessageTrail {
       connection.firstMessage = now;
     }
     connections.add(connection);
+  }
+
+  boolean wasSent() {
+    return !connections.isEmpty();
+  }
+
+  void onNewOwner(MeshNode node) {
+    laterOwners.add(node);
+  }
+
+  /** Returns the only connection that has had the message, while no other node may have it. */
+  Optional<Connection> onlyConnection() {
+    return connections.size() == 1 && laterOwners.isEmpty()
+        ? Optional.of(connections.get(0))
+        : Optional.empty();
   }
 
   /** Returns the number of ids that the message may have. */
@@ -92,9 +113,13 @@ final class MessageTrail {
                     && outage.overlaps(last.heard, last.heard));
   }
 
-  /** Results stay on the disk of a node that leaves in any other way than by a retirement. */
+  /**
+   * Messages and results stay on the disk of a node that leaves in any other way than by a
+   * retirement.
+   */
   boolean mayBeLost(Stage stage) {
-    return connections.stream().anyMatch(connection -> stage.isAbandoned(connection.node));
+    return connections.stream().anyMatch(connection -> stage.isAbandoned(connection.node))
+        || laterOwners.stream().anyMatch(stage::isAbandoned);
   }
 
   @Override

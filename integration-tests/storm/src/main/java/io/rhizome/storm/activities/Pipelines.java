@@ -171,6 +171,13 @@ public final class Pipelines implements Activity {
     if (listed.findValuesAsText("state").stream().filter("running"::equals).count() != PIPELINES) {
       unmet.add("not all pipelines run: " + listed);
     }
+    if (listed.findValues("queued_messages").stream().anyMatch(count -> count.asLong() > 0)) {
+      unmet.add("messages still wait on a disk: " + listed);
+    }
+    if (listed.findValues("inputs").stream()
+        .anyMatch(inputs -> inputs.path("dropped").asLong() > 0)) {
+      world.violation("no message overflows a queue that has room", listed.toString());
+    }
     checkNoSessionIsReportedLost();
     return unmet;
   }
@@ -237,7 +244,11 @@ public final class Pipelines implements Activity {
 
         @Override
         public void onSent(Broker.Message message) {
-          deliveries.put(message.topic(), new Delivery(node, world.now()));
+          Delivery last = deliveries.put(message.topic(), new Delivery(node, world.now()));
+          if (last != null && !last.node().equals(node)) {
+            Optional.ofNullable(ledgers.get(message.topic()))
+                .ifPresent(ledger -> ledger.onNewOwner(node));
+          }
           Objects.requireNonNull(trails.get(message)).onSent(connection, world.now());
         }
       };
