@@ -91,6 +91,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +113,7 @@ public final class FakeNode {
   private volatile ShowModelResponse shown;
 
   public final FakeJobs jobs = new FakeJobs();
+  public final List<RemoveModelRequest> removals = new CopyOnWriteArrayList<>();
 
   public FakeNode(Path dir) throws IOException {
     identity = Identity.loadOrCreate(dir.resolve("node.key"));
@@ -376,6 +378,7 @@ public final class FakeNode {
 
     @Override
     public void removeModel(RemoveModelRequest request, StreamObserver<RemoveModelResponse> out) {
+      removals.add(request);
       answer(out, RemoveModelResponse.newBuilder().setRemoved(2).build());
     }
 

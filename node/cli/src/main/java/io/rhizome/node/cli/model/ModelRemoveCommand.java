@@ -3,6 +3,7 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.RemoveModelRequest;
 import picocli.CommandLine.Command;
@@ -10,14 +11,38 @@ import picocli.CommandLine.Command;
 /** {@code rhizome model rm}: deletes a model's files from a node. */
 @Command(name = "rm", description = "Delete a model's files from a node that does not serve it.")
 final class ModelRemoveCommand extends ModelVersionsCommand {
+  private boolean pushedOnly;
+
   ModelRemoveCommand() {
     super("removed %d version(s) of %s from %s");
+  }
+
+  /** A node that is asked after the last pushed copy is gone would delete Ollama's namesake. */
+  @Override
+  public Integer call() throws Exception {
+    if (everywhere) {
+      try (NodeClient asked = target.node.connect()) {
+        pushedOnly =
+            asked.nodes().stream()
+                .flatMap(node -> node.getModelsList().stream())
+                .anyMatch(
+                    held ->
+                        held.getName().equals(model)
+                            && !EngineResidency.isEngineManifest(held.getManifestId()));
+      }
+    }
+    return super.call();
   }
 
   @Override
   int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
     return node.adminWithProof(operator)
-        .removeModel(RemoveModelRequest.newBuilder().setName(model).setVersion(version).build())
+        .removeModel(
+            RemoveModelRequest.newBuilder()
+                .setName(model)
+                .setVersion(version)
+                .setPushedOnly(pushedOnly)
+                .build())
         .getRemoved();
   }
 }

@@ -7,6 +7,7 @@ import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.RemoveModelRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,6 +138,14 @@ class ModelCommandsTest {
         .isEqualTo("unloaded 1 version(s) of digits on " + node.address + "\n");
     assertThat(proven("model", "rm", "digits").out())
         .isEqualTo("removed 2 version(s) of digits from " + node.address + "\n");
+  }
+
+  @Test
+  void removingAPushedModelEverywhereSparesOllamasModelOfThatName() {
+    assertThat(proven("model", "rm", "digits", "--everywhere").status()).isZero();
+    assertThat(proven("model", "rm", "llama", "--everywhere").status()).isZero();
+
+    assertThat(node.removals).map(RemoveModelRequest::getPushedOnly).containsExactly(true, false);
   }
 
   private CliRun proven(String... args) {

@@ -342,7 +342,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void removeModel(
       RemoveModelRequest request, StreamObserver<RemoveModelResponse> observer) {
     ModelResponses.answer(
-        isOfOllama(request.getName(), request.getVersion())
+        !request.getPushedOnly() && isOfOllama(request.getName(), request.getVersion())
             ? ollama.remove(request.getName())
             : named.remove(request.getName(), request.getVersion()),
         count -> RemoveModelResponse.newBuilder().setRemoved(count).build(),
