@@ -30,6 +30,9 @@ public record KeptWeights(
   /** The register prefers the greater value, so a value begins with the time left until this. */
   private static final long END_MILLIS = (1L << 48) - 1;
 
+  /** The {@link #sinceMillis} of weights that make no embeddings. */
+  static final long NO_RANK = END_MILLIS;
+
   public boolean isUsed() {
     return step % 2 == 1;
   }

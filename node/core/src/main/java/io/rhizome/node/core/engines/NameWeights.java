@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
-import io.rhizome.store.vectors.VectorFingerprint;
 import io.rhizome.node.core.decisions.Decision;
 import io.rhizome.node.core.decisions.Register;
+import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -83,14 +83,16 @@ public final class NameWeights {
    */
   public boolean hasVectorsOf(KeptWeights other, @Nullable Weights weights) {
     VectorFingerprint own = vectors == null ? null : vectors.vectors();
-    return own == null || other.vectors() == null
+    return (own == null || other.vectors() == null)
         ? weights != null && weights.isExact() && weights.equals(other.weights())
         : own.matches(other.vectors());
   }
 
   /** Returns the earliest claim of any kind. Its weights make the name's first embedding. */
   public Optional<KeptWeights> first() {
-    return byKind.values().stream().min(Comparator.comparingLong(KeptWeights::sinceMillis));
+    return byKind.values().stream()
+        .filter(kept -> kept.sinceMillis() != KeptWeights.NO_RANK)
+        .min(Comparator.comparingLong(KeptWeights::sinceMillis));
   }
 
   /** Returns the name's weights if these are known to differ from them. */

@@ -64,9 +64,9 @@ public final class WeightsKeeper {
   /**
    * A model that an engine of this node lists, or listed before its outage.
    *
-   * @param named whether an operator gave it the name, which pools it whatever its weights
+   * @param pooled whether it claims no name, as a model that an operator has named
    */
-  public record Listed(String engine, ModelOrigin origin, boolean named) {}
+  public record Listed(String engine, ModelOrigin origin, boolean pooled) {}
 
   /**
    * What this node sees of one name.
@@ -121,7 +121,7 @@ public final class WeightsKeeper {
     }
     for (Listed listed : holders.own()) {
       Weights weights = listed.origin().weights();
-      if (!listed.named() && mayClaim(name, weights, holders)) {
+      if (!listed.pooled() && mayClaim(name, weights, holders)) {
         // Weights that follow others inherit their rank among the kinds.
         claim(
             name,
@@ -226,6 +226,22 @@ public final class WeightsKeeper {
     Decision.Key key = key(name, NameWeights.VECTORS);
     if (new NameWeights(register, name).vectors().isEmpty()) {
       put(key, new KeptWeights(stepAfter(key, true), nowMillis, weights, null, vectors));
+    }
+  }
+
+  /** Leaves a name's first embedding to other weights, if its first ones make no embeddings. */
+  public void onNoVectors(String name, @Nullable Weights weights, Holders holders) {
+    NameWeights now = new NameWeights(register, name);
+    if (now.vectors().isEmpty()
+        && holders.all().stream().anyMatch(other -> !Objects.equals(other.weights(), weights))) {
+      now.first()
+          .filter(first -> Objects.equals(first.weights(), weights))
+          .ifPresent(
+              first ->
+                  put(
+                      key(name, NameWeights.kindOf(weights)),
+                      new KeptWeights(
+                          first.step() + 2, KeptWeights.NO_RANK, weights, first.node(), null)));
     }
   }
 

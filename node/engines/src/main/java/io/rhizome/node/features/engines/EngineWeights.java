@@ -15,6 +15,7 @@ import io.rhizome.node.core.engines.NameWeights;
 import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.engines.WeightsKeeper;
 import io.rhizome.node.features.engines.http.EngineHttp;
+import io.rhizome.node.features.engines.probe.EngineKind;
 import io.rhizome.node.features.engines.probe.EngineState;
 import io.rhizome.node.features.engines.probe.VectorProbes;
 import io.rhizome.node.features.engines.queue.ProgressWatch;
@@ -77,6 +78,10 @@ final class EngineWeights {
     /** Returns whether an operator gave it the name, which pools it for chats. */
     boolean isNamed() {
       return engine.settings.names().containsKey(name);
+    }
+
+    boolean takesTensors() {
+      return engine.known().report().kind() == EngineKind.OPEN_INFERENCE;
     }
 
     String url() {
@@ -196,7 +201,10 @@ final class EngineWeights {
   private WeightsKeeper.Holders holders(String name) {
     return new WeightsKeeper.Holders(
         own(name).stream()
-            .map(own -> new WeightsKeeper.Listed(own.url(), own.model().origin(), own.isNamed()))
+            .map(
+                own ->
+                    new WeightsKeeper.Listed(
+                        own.url(), own.model().origin(), own.isNamed() || own.takesTensors()))
             .toList(),
         peers(name).origins());
   }
@@ -326,18 +334,29 @@ final class EngineWeights {
                     other -> other.isServed() && kept.equals(other.model().origin().weights())));
   }
 
-  /**
-   * Returns whether a model may make its name's first embedding. Equal sizes or directories do not
-   * prove equal weights, so among such holders it is left to the one that claimed the name.
-   */
+  /** Returns whether a model may make its name's first embedding. */
   boolean mayEmbedFirst(Own own) {
-    NameWeights kept = of(own.name());
+    return of(own.name())
+        .embedsUnchecked(own.model().origin().weights(), holders(own.name()).all());
+  }
+
+  /**
+   * Returns whether the node that claimed a name should make its first embedding. Equal sizes or
+   * directories do not prove equal weights, and two nodes must not begin with different vectors.
+   */
+  boolean leavesFirstToPeer(Own own) {
     Weights weights = own.model().origin().weights();
-    NodeId claimant = kept.first().map(KeptWeights::node).orElse(null);
-    return kept.embedsUnchecked(weights, holders(own.name()).all())
-        && ((weights != null && weights.isExact())
-            || claimant == null
-            || !peers(own.name()).isServing(claimant));
+    return (weights == null || !weights.isExact())
+        && of(own.name())
+            .first()
+            .map(KeptWeights::node)
+            .filter(peers(own.name())::isServing)
+            .isPresent();
+  }
+
+  /** Notes that a model makes no embeddings. */
+  synchronized void onNoVectors(Own own) {
+    keeper.onNoVectors(own.name(), own.model().origin().weights(), holders(own.name()));
   }
 
   /** Notes that a model answers for its name. */

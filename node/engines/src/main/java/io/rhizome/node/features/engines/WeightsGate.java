@@ -36,6 +36,9 @@ final class WeightsGate {
   private final BiFunction<List<Offer>, EngineListener, StreamHandle> send;
   private String objection = "";
 
+  /** Whether the objection holds only while another node can take the request. */
+  private boolean declines;
+
   /** Creates the gate of a request. */
   interface Factory {
     WeightsGate create(
@@ -144,27 +147,41 @@ final class WeightsGate {
   }
 
   private boolean mayBeProbed(Own own) {
-    NameWeights kept = weights.of(name);
-    if (kept.overruledBy(entryHeader(), null).isPresent()) {
-      objection = "this node has not heard yet which vectors '%s' keeps".formatted(name);
-    } else if (kept.vectors().isEmpty() ? !weights.mayEmbedFirst(own) : weights.isSpared(own)) {
+    if (unheardVectors().isPresent()) {
+      return true;
+    }
+    boolean first = weights.of(name).vectors().isEmpty();
+    boolean allowed = first ? weights.mayEmbedFirst(own) : !weights.isSpared(own);
+    declines = allowed && first && !request.insists() && weights.leavesFirstToPeer(own);
+    if (!allowed || declines) {
       objection =
           problems.refusal(
               own,
               "embeddings of '%s' are left to the weights that had the name first".formatted(name));
-    } else {
-      return true;
     }
-    return false;
+    return allowed && !declines;
+  }
+
+  /** Returns the vectors that the entry node keeps, if this node has not heard of them yet. */
+  private Optional<Weights> unheardVectors() {
+    return weights.of(name).overruledBy(entryHeader(), null);
   }
 
   /** An engine that gives no vectors may still give the client its own error. */
   private boolean mayEmbed(Own own, VectorProbes.Result result) {
     VectorFingerprint vectors = result.vectors();
+    Optional<Weights> unheard = unheardVectors();
+    if (unheard.isPresent()) {
+      objection = "this node has not heard yet which vectors '%s' keeps".formatted(name);
+      return vectors != null && Weights.of(vectors).equals(unheard.get());
+    }
     if (vectors == null) {
       objection =
           "the engine's vectors cannot be compared with those of '%s': %s"
               .formatted(name, result.failure());
+      if (result.lasting()) {
+        weights.onNoVectors(own);
+      }
       return weights.of(name).vectors().isEmpty() || hasKeptDigest(own);
     }
     if (weights.of(name).vectors().isEmpty()) {
@@ -196,7 +213,10 @@ final class WeightsGate {
   }
 
   private StreamHandle refuse() {
-    return new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0).report(reply);
+    return (declines
+            ? EngineFailure.declined("this node", name, objection)
+            : new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0))
+        .report(reply);
   }
 
   /** Returns the reply, which names the vectors if the engine does not tell its weights. */

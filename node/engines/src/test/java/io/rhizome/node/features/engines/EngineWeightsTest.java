@@ -253,6 +253,33 @@ class EngineWeightsTest {
     assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
   }
 
+  @Test
+  void leavesEmbeddingsToAnotherKindIfTheFirstMakesNone() throws Exception {
+    Node node = new Node("a");
+    node.attach(new Engine(' ', "null"));
+    node.attach(new Engine('1', UP));
+
+    assertThat(node.embed()).contains("null");
+    gossip();
+
+    await().until(() -> node.embed().contains(UP));
+  }
+
+  @Test
+  void aServerWithoutWeightsLeavesTheFirstEmbeddingToTheClaimantUnlessItMust() throws Exception {
+    Node a = new Node("a");
+    Node b = new Node("b");
+    a.attach(new Engine(' ', ACROSS));
+    gossip();
+    b.attach(new Engine(' ', ACROSS));
+
+    assertThat(b.embed()).startsWith("UNSUITABLE");
+    assertThat(b.ask("m", "/v1/embeddings", Map.of(EngineRequest.INSIST, "true"))).contains(ACROSS);
+    assertThat(a.ask("m", "/v1/embeddings", Map.of(NameWeights.HEADER, b.engines.keptWeights("m"))))
+        .as("the same vectors, of which it has not heard yet")
+        .contains(ACROSS);
+  }
+
   /** Lets all nodes exchange their advertisements and decisions, until nothing changes. */
   private void gossip() {
     for (int round = 0; round < 3; round++) {

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -29,8 +30,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; does not block.
  */
 public final class VectorProbes {
-  /** The age at which a failure, or the result of an engine other than Ollama, expires. */
+  /** The age at which a lasting failure, or the result of an engine other than Ollama, expires. */
   public static final long FRESH_NANOS = 10_000_000_000L;
+
+  /** The statuses with which engines answer for a model that makes no embeddings. */
+  private static final Set<Integer> NO_EMBEDDINGS = Set.of(200, 400, 404, 405, 501);
 
   private final BiFunction<EngineModel, String, CompletableFuture<EnginePage>> embed;
   private final LongSupplier clock;
@@ -47,8 +51,9 @@ public final class VectorProbes {
    *
    * @param vectors null if the engine has given none
    * @param failure the reason for that
+   * @param lasting whether a repeated probe would fail too
    */
-  public record Result(@Nullable VectorFingerprint vectors, String failure) {}
+  public record Result(@Nullable VectorFingerprint vectors, String failure, boolean lasting) {}
 
   /** A result, with the vectors that a renewal compares, and the time of its probe's end. */
   private record Outcome(Result result, List<float[]> samples, long endedNanos) {}
@@ -96,8 +101,10 @@ public final class VectorProbes {
   private boolean isFresh(ModelOrigin origin, Probe ended) {
     Outcome outcome = ended.outcome().join();
     Weights weights = origin.weights();
-    return clock.getAsLong() - outcome.endedNanos() < FRESH_NANOS
-        || (outcome.result().vectors() != null && weights != null && weights.source().isOllama());
+    boolean young = clock.getAsLong() - outcome.endedNanos() < FRESH_NANOS;
+    return outcome.result().vectors() == null
+        ? young && outcome.result().lasting()
+        : young || (weights != null && weights.source().isOllama());
   }
 
   /** Sends one text at a time, so that a probe takes one slot, and no padding changes a vector. */
@@ -115,7 +122,10 @@ public final class VectorProbes {
     JsonNode numbers = page.json().at("/data/0/embedding");
     Outcome earlier = probe.earlier();
     if (!numbers.isArray()) {
-      fail(probe, "it answered %d %s".formatted(page.status(), Excerpt.of(page.body())));
+      fail(
+          probe,
+          "it answered %d %s".formatted(page.status(), Excerpt.of(page.body())),
+          NO_EMBEDDINGS.contains(page.status()));
       return;
     }
     float[] vector = new float[numbers.size()];
@@ -129,9 +139,9 @@ public final class VectorProbes {
       askNext(model, probe, samples);
     } else {
       try {
-        end(probe, new Result(VectorFingerprint.of(samples), ""), samples.subList(0, 1));
+        end(probe, new Result(VectorFingerprint.of(samples), "", false), samples.subList(0, 1));
       } catch (IllegalArgumentException e) {
-        end(probe, new Result(null, String.valueOf(e.getMessage())), List.of());
+        end(probe, new Result(null, String.valueOf(e.getMessage()), true), List.of());
       }
     }
   }
@@ -152,12 +162,12 @@ public final class VectorProbes {
   }
 
   /** A renewal that gets no answer, as from a full engine, keeps the earlier result. */
-  private void fail(Probe probe, String why) {
+  private void fail(Probe probe, String why, boolean lasting) {
     Outcome earlier = probe.earlier();
     if (earlier != null && earlier.result().vectors() != null) {
       end(probe, earlier.result(), earlier.samples());
     } else {
-      end(probe, new Result(null, why), List.of());
+      end(probe, new Result(null, why, lasting), List.of());
     }
   }
 
@@ -171,7 +181,7 @@ public final class VectorProbes {
     probes.forEach(
         (key, probe) -> {
           if (!kept.contains(key) && probes.remove(key, probe)) {
-            end(probe, new Result(null, "it has stopped answering"), List.of());
+            end(probe, new Result(null, "it has stopped answering", false), List.of());
           }
         });
   }
