@@ -656,7 +656,14 @@ final class WorstBodyIT {
                 "RelayCommand"),
             rows(engines, Needs.VIEWER, SMALL, "", "ListEngines"),
             rows(engines, Needs.OPERATOR, SMALL, url, "AttachEngine", "DetachEngine"),
-            rows(engines, Needs.OPERATOR, SMALL, "", "PreferEngines", "UseEngineModel", "RenameEngineModel"),
+            rows(
+                engines,
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "PreferEngines",
+                "UseEngineModel",
+                "RenameEngineModel"),
             rows(PairingServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "GetCode"),
             rows(
                 PairingServiceGrpc.getServiceDescriptor(), Needs.OPERATOR, SMALL, "", "CreateCode"),

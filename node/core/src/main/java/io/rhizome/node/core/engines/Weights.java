@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
-import java.util.stream.Stream;
-import io.rhizome.store.vectors.VectorFingerprint;
 import io.rhizome.store.Digest;
+import io.rhizome.store.vectors.VectorFingerprint;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The identity of a model's weights, as far as its engine tells it. Equal values stand for the same

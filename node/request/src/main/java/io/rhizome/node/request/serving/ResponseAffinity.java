@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import java.util.HashMap;
-import java.util.Map;
-import io.rhizome.node.core.engines.NameWeights;
-import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.NameWeights;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.scheduler.Request;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -25,7 +25,8 @@ final class ResponseAffinity {
   /** Returns the message with the entry node's decisions on its name, which holders obey. */
   static EngineRequest withKeptWeights(InboundStream inbound, AttachedEngines engines) {
     EngineRequest message = inbound.message();
-    String kept = inbound.request().isEntering() ? engines.keptWeights(inbound.request().model()) : "";
+    String kept =
+        inbound.request().isEntering() ? engines.keptWeights(inbound.request().model()) : "";
     if (kept.isEmpty()) {
       return message;
     }
@@ -50,11 +51,13 @@ final class ResponseAffinity {
             .filter(keepers -> !keepers.isEmpty())
             .orElseGet(
                 () ->
-                    engines.eligibleHolders(request.model(), EnginePaths.embeds(inbound.message())));
+                    engines.eligibleHolders(
+                        request.model(), EnginePaths.embeds(inbound.message())));
     return only.isEmpty() ? request : request.withPath(request.path().withOnly(only));
   }
 
-  private static SortedSet<NodeId> keepers(Request request, ResponseOrigin origin, MembershipView members) {
+  private static SortedSet<NodeId> keepers(
+      Request request, ResponseOrigin origin, MembershipView members) {
     SortedSet<NodeId> keepers = new TreeSet<>();
     for (Member member : members.members().values()) {
       if (origin.isAt(member, request.model())) {

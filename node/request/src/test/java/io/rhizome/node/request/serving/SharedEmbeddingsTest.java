@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import java.util.TreeMap;
-import io.rhizome.gossip.MembershipView;
 import static io.rhizome.node.request.serving.ServingFixture.A;
 import static io.rhizome.node.request.serving.ServingFixture.B;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -46,7 +44,8 @@ class SharedEmbeddingsTest {
 
   @BeforeEach
   void attachEnginesAtTwoPeers() {
-    mesh.serving.shareWith((name, version) -> new CompletableFuture<>(), (large, task) -> task.run());
+    mesh.serving.shareWith(
+        (name, version) -> new CompletableFuture<>(), (large, task) -> task.run());
     EngineModel model = EngineModel.named("digits").withOrigin(ModelOrigin.of(WEIGHTS));
     for (NodeId peer : List.of(A, B)) {
       mesh.holds(peer, Member.Status.ALIVE, EngineResidency.of("digits", "", "at " + peer, model));
@@ -82,8 +81,7 @@ class SharedEmbeddingsTest {
     Request request = Request.entering("digits", 0, 1);
     Request part = request.withPath(request.path().withOnly(new TreeSet<>(List.of(B))));
 
-    assertThat(
-            ResponseAffinity.apply(inbound(part), mesh.membership(), mesh.engines).path().only())
+    assertThat(ResponseAffinity.apply(inbound(part), mesh.membership(), mesh.engines).path().only())
         .containsExactly(B);
   }
 

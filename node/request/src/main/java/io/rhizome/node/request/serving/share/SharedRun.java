@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.share;
 
-import org.jspecify.annotations.Nullable;
-import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
@@ -10,6 +8,7 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.share.ShareHolders;
@@ -24,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives the {@link SharePlan} of one request: sends its parts, and joins their answers.
