@@ -192,10 +192,15 @@ final class PipelineSourcesIT {
     List<String> readings = IntStream.range(0, 1_100).mapToObj("[%d]"::formatted).toList();
     apply(meters("node-1", "absent"));
     doorBroker.awaitSubscriber("meters");
-    doorBroker.publish("meters", readings.subList(0, 1_080));
-    await()
-        .until(
-            () -> mesh.operate(1, "pipeline", "status", "meters").out().contains("queued: 1080 "));
+    // Each half fits into the broker's queue, so the test does not depend on the node's speed.
+    for (int end : List.of(540, 1_080)) {
+      doorBroker.publish("meters", readings.subList(end - 540, end));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(mesh.operate(1, "pipeline", "status", "meters").out())
+                      .contains("queued: " + end + " "));
+    }
 
     apply(meters("node-2", "echo"));
     doorBroker.publish("meters", readings.subList(1_080, 1_100));
