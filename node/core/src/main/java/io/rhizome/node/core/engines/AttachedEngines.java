@@ -62,7 +62,7 @@ public interface AttachedEngines {
     return Collections.emptySortedSet();
   }
 
-  /** Returns the {@linkplain NameWeights#header decisions} on a name; empty if it has none. */
+  /** Returns the decisions on a name's weights, as a header for holders; empty if it has none. */
   default String keptWeights(String model) {
     return "";
   }

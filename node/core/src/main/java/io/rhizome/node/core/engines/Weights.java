@@ -54,7 +54,7 @@ public record Weights(Source source, String digest) {
       return this == other || (isOllama() && other.isOllama());
     }
 
-    String label() {
+    public String label() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }

@@ -3,7 +3,7 @@ package io.rhizome.node.features.engines;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.node.core.engines.WeightsKeeper.Held;
+import io.rhizome.node.core.weights.WeightsKeeper.Held;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;

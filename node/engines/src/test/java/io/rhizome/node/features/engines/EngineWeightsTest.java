@@ -21,7 +21,7 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.NameWeights;
+import io.rhizome.node.core.weights.NameWeights;
 import io.rhizome.node.features.engines.probe.EngineState;
 import io.rhizome.node.features.engines.probe.VectorProbes;
 import io.rhizome.store.state.StateDirectory;

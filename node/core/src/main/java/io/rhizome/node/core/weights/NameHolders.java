@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.engines;
+package io.rhizome.node.core.weights;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.models.AbsentHolders;
 import java.util.ArrayList;
 import java.util.Collections;

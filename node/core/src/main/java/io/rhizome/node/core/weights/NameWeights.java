@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.engines;
+package io.rhizome.node.core.weights;
 
 import io.rhizome.node.core.decisions.Decision;
 import io.rhizome.node.core.decisions.Register;
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.engines;
+package io.rhizome.node.core.weights;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.decisions.Register;
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -70,13 +73,16 @@ public final class SimulatedEngines {
 
   /** Learns of a peer's engines. A restarted peer advertises only those that have answered. */
   public void see(SimulatedEngines peer) {
-    peers.remove(peer.self);
+    ModelOrigin before = peers.remove(peer.self);
     peer.own().stream()
         .map(WeightsKeeper.Listed::origin)
         .findFirst()
         .map(origin -> peer.keeper.heldWeights(NAME).map(ModelOrigin::of).orElse(origin))
+        .filter(origin -> !peer.self.equals(self))
         .ifPresent(origin -> peers.put(peer.self, origin));
-    review();
+    if (!Objects.equals(before, peers.get(peer.self))) {
+      review();
+    }
   }
 
   /** Does something that must not move a name: an outage, a request, or a further engine. */
@@ -126,6 +132,9 @@ public final class SimulatedEngines {
   /** Probes the engines, and lets the keeper decide. Call it after the register has changed. */
   public void review() {
     engines.stream().filter(engine -> engine.up).forEach(engine -> engine.listed = engine.has);
+    if (!listsName() && keeper.held().isEmpty()) {
+      return;
+    }
     keeper.review(
         NAME, holders(), new WeightsKeeper.Facts(this::isSilent, node -> false, true, nowMillis()));
   }
@@ -155,6 +164,10 @@ public final class SimulatedEngines {
 
   private NameWeights kept() {
     return new NameWeights(register, NAME);
+  }
+
+  public boolean listsName() {
+    return engines.stream().anyMatch(engine -> engine.listed != null);
   }
 
   /** Returns the weights that the name has at this node. */

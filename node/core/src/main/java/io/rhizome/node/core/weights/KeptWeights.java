@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.engines;
+package io.rhizome.node.core.weights;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.decisions.Decision;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Base64;
 import java.util.Locale;
