@@ -7,17 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.core.decisions.Copies.Use;
 import io.rhizome.node.core.decisions.NameVersions.Reach;
 import io.rhizome.node.core.decisions.SimulatedMesh.Machine;
+import io.rhizome.node.core.engines.Weights;
+import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Plays random orders of operators' acts and of faults on an office and a ship. */
 class NameDecisionsSimulationTest {
   private static final int SEEDS = 2_000;
+  private static final int SEEDS_WITH_ENGINES = 1_000;
   private static final int EVENTS = 30;
 
   /** Stands for any version, in an act that takes one out of service. */
@@ -37,18 +41,24 @@ class NameDecisionsSimulationTest {
   private static final class Run {
     private final long seed;
     private final Random random;
+    private final Random engineRandom;
     private final SimulatedMesh mesh = new SimulatedMesh("office", "office", "lab", "ship", "ship");
     private final Map<Machine, Long> lastUsed = new HashMap<>();
 
     /** The acts that each node has not followed yet, each as the version that it permits. */
     private final Map<Machine, List<Long>> permitted = new HashMap<>();
 
+    /** What the engines' name must keep, once nobody acts. */
+    private Optional<Weights> weights = Optional.empty();
+
+    private Optional<VectorFingerprint> vectors = Optional.empty();
     private long newest;
     int moves;
 
     Run(long seed) {
       this.seed = seed;
       random = new Random(seed * 0x9E3779B97F4A7C15L);
+      engineRandom = new Random(~seed * 0x9E3779B97F4A7C15L);
       mesh.machines.forEach(machine -> permitted.put(machine, new ArrayList<>()));
     }
 
@@ -57,6 +67,7 @@ class NameDecisionsSimulationTest {
       mesh.settle();
       check();
       for (int i = 0; i < EVENTS; i++) {
+        useEngines(true);
         if (random.nextInt(4) == 0) {
           act(pick());
         } else {
@@ -65,10 +76,12 @@ class NameDecisionsSimulationTest {
         check();
       }
       long agreed = meet();
+      requireAgreedWeights();
 
       // From here on nobody acts. A waiting push may still end, but only by gaining copies.
       permitted.values().forEach(List::clear);
       for (int i = 0; i < EVENTS / 2; i++) {
+        useEngines(false);
         disturb(pick(), false);
         check();
       }
@@ -76,6 +89,42 @@ class NameDecisionsSimulationTest {
       Machine newcomer = mesh.add("office");
       mesh.settle();
       assertThat(newcomer.used()).as("seed %d", seed).isEqualTo(agreed);
+    }
+
+    private void useEngines(boolean mayAct) {
+      for (int i = 0; seed < SEEDS_WITH_ENGINES && i < 2; i++) {
+        Machine machine = mesh.at(engineRandom.nextInt(mesh.machines.size()));
+        int event = engineRandom.nextInt(8);
+        if (machine.up && mayAct && event == 0) {
+          machine.engines.choose(engineRandom);
+        } else if (machine.up && mayAct && event < 3) {
+          machine.engines.change(engineRandom, mayDetach());
+        } else if (machine.up) {
+          machine.engines.disturb(engineRandom);
+        }
+      }
+    }
+
+    /** Nodes that detach their engines while they are apart may await each other's change. */
+    private boolean mayDetach() {
+      return seed % 2 == 0;
+    }
+
+    /** All nodes give the engines' name the same weights, which an engine has, and vectors. */
+    private void requireAgreedWeights() {
+      List<Weights> attached =
+          mesh.machines.stream().flatMap(machine -> machine.engines.attached().stream()).toList();
+      if (!attached.isEmpty()) {
+        assertThat(mesh.machines.stream().map(machine -> machine.engines.weights()).distinct())
+            .as("seed %d", seed)
+            .hasSize(1);
+        weights = mesh.at(0).engines.weights().filter(attached::contains);
+        vectors = mesh.at(0).engines.vectors();
+        assertThat(mayDetach() || weights.isPresent())
+            .as("seed %d: an engine has the name's weights", seed)
+            .isTrue();
+        check();
+      }
     }
 
     private Machine pick() {
@@ -152,6 +201,7 @@ class NameDecisionsSimulationTest {
     private long meet() {
       mesh.machines.forEach(machine -> machine.partition = 0);
       mesh.machines.stream().filter(machine -> !machine.up).forEach(Machine::start);
+      mesh.machines.forEach(machine -> machine.engines.heal());
       long decided;
       do {
         mesh.settle();
@@ -172,6 +222,11 @@ class NameDecisionsSimulationTest {
     /** Each move of a node's name uses up one act. */
     private void check() {
       for (Machine machine : mesh.running()) {
+        assertThat(
+                (weights.isEmpty() || weights.equals(machine.engines.weights()))
+                    && (vectors.isEmpty() || vectors.equals(machine.engines.vectors())))
+            .as("seed %d: the engines' name keeps its weights and vectors at %s", seed, machine)
+            .isTrue();
         long used = machine.used();
         Long last = lastUsed.put(machine, used);
         if (last != null && last != used) {

@@ -11,20 +11,23 @@ import io.rhizome.mesh.v1.ExchangeDecisionsResponse;
 import io.rhizome.node.core.decisions.Copies.Copy;
 import io.rhizome.node.core.decisions.Copies.Use;
 import io.rhizome.node.core.decisions.Copies.Where;
+import io.rhizome.node.core.weights.SimulatedEngines;
 import io.rhizome.node.keys.NodeRights;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Nodes with one model, which run the production classes without IO. Gossip and the exchange of
- * decisions advance only when a test asks, so each can lag behind the other.
+ * Nodes with one stored model and attached engines, which run the production classes without IO.
+ * Gossip and the exchange of decisions advance only when a test asks, so each can lag behind the
+ * other.
  */
 final class SimulatedMesh implements DecisionExchange.Rules {
   static final String MODEL = "m";
@@ -111,6 +114,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
     Register register = new Register(List.of(), changed::add);
     NameVersions versions = NameVersions.none();
     DecisionExchange exchange = new DecisionExchange(id, register, SimulatedMesh.this);
+    final SimulatedEngines engines = new SimulatedEngines(id, register, new Random(id.prefix()));
     boolean up;
     int partition;
     long receivedBytes;
@@ -127,6 +131,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
       register = new Register(register.all(), changed::add);
       versions = new NameVersions(register, () -> copies, () -> nowNanos);
       exchange = new DecisionExchange(id, register, SimulatedMesh.this);
+      engines.restart(register);
       gossip();
     }
 
@@ -178,6 +183,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
         boolean followed = !isLeaf(site) || !isLeaf(other.site) || site.equals(other.site);
         if (followed && reaches(other)) {
           members.put(other.id, other.describe());
+          engines.see(other.engines);
         } else if (last != null) {
           members.put(
               other.id,
@@ -203,6 +209,9 @@ final class SimulatedMesh implements DecisionExchange.Rules {
                           : use == Use.STANDBY
                               ? Residency.State.EVICTED
                               : Residency.State.STORED)));
+      if (engines.listsName()) {
+        models.add(new Residency(SimulatedEngines.NAME, 1, "", Residency.State.READY));
+      }
       NodeState state =
           new NodeState(ADDRESS, ADDRESS, "", new TreeMap<>(Map.of("site", site)), models);
       return new Member(id, Member.Status.ALIVE, starts << Integer.SIZE, state, 0);
@@ -217,6 +226,9 @@ final class SimulatedMesh implements DecisionExchange.Rules {
                 ? Where.HERE
                 : siteOf(member.id()).equals(site) ? Where.OWN_SITE : Where.OTHER_SITE;
         for (Residency copy : member.state().models()) {
+          if (!copy.model().equals(MODEL)) {
+            continue;
+          }
           Use use =
               switch (copy.state()) {
                 case READY -> Use.ACTIVE;
@@ -231,6 +243,9 @@ final class SimulatedMesh implements DecisionExchange.Rules {
 
     private void update() {
       versions.update(!exchange.isAsking());
+      if (changed.stream().anyMatch(change -> change.key().kind() == Decision.Kind.WEIGHTS)) {
+        engines.review();
+      }
       exchange.onChange(nowNanos, List.copyOf(changed));
       changed.clear();
     }
