@@ -47,6 +47,11 @@ public record Decision(Key key, long era, long step, String value) {
     boolean isOfSite() {
       return this == SITE_VERSION || this == SITE_ROLLOUT;
     }
+
+    /** True if the value is a version. Only such entries have eras, and only others aspects. */
+    boolean isOfVersion() {
+      return this != WEIGHTS && this != VECTORS;
+    }
   }
 
   /**
@@ -76,6 +81,7 @@ public record Decision(Key key, long era, long step, String value) {
   boolean isWellFormed() {
     return era >= 0
         && step >= 0
+        && (key.kind().isOfVersion() ? key.name().equals(key.model()) : era == 0)
         && !key.name().isEmpty()
         && key.name().length() <= MAX_NAME_LENGTH
         && value.length() <= MAX_VALUE_LENGTH;

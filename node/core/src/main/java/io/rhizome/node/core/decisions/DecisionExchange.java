@@ -293,11 +293,21 @@ public final class DecisionExchange {
     for (Decision decision : theirs) {
       if (isSharedWith(peer, decision)
           && decision.step() <= stepLimit
+          && !isAheadOfMesh(decision)
           && register.merge(decision)) {
         sources.put(decision, peer);
       }
     }
     return theirs;
+  }
+
+  /**
+   * A site only copies the mesh's entries, which a peer sends first. No act could replace a later
+   * one.
+   */
+  private boolean isAheadOfMesh(Decision decision) {
+    return decision.key().kind() == Decision.Kind.SITE_VERSION
+        && decision.isAfter(register.get(Decision.Kind.VERSION, decision.key().name()));
   }
 
   private List<Decision> shared(NodeId peer, Set<Integer> names) {

@@ -170,7 +170,8 @@ public final class NameVersions {
       decide(model, version, Mark.PLAIN);
     } else if (version == waiting.version()) {
       lowerOldCopies(model, oldCopies);
-    } else if (version > Math.max(current.version(), waiting.version())) {
+    } else if (version > current.version()
+        && (version > waiting.version() || isLost(waiting, held))) {
       write(Decision.Kind.PUSH, model, latest(model).next(version, Mark.PLAIN, oldCopies));
     }
     settle(model, held, false);
@@ -382,15 +383,26 @@ public final class NameVersions {
     VersionEntry mesh = entry(Decision.Kind.VERSION, model);
     VersionEntry site = entry(Decision.Kind.SITE_VERSION, model);
     if (site.version() == 0 && mesh.version() != 0) {
-      // The site may be keeping an older version, of which this node has not heard yet.
-      write(
-          Decision.Kind.SITE_VERSION, model, new VersionEntry(0, 0, mesh.version(), Mark.PLAIN, 0));
+      if (!mayKeepAnother(mesh.version(), held)) {
+        // This entry loses against any switch of the site, of which this node has not heard yet.
+        write(
+            Decision.Kind.SITE_VERSION,
+            model,
+            new VersionEntry(0, 0, mesh.version(), Mark.PLAIN, 0));
+      }
     } else if (mesh.version() == 0 || mesh.version() == site.version()) {
       kept.remove(model);
     } else if (!keepsOld(model, site.version(), mesh, held)) {
       kept.remove(model);
       write(Decision.Kind.SITE_VERSION, model, mesh);
     }
+  }
+
+  /** True if a peer of this site may have an entry that keeps another version than this one. */
+  private static boolean mayKeepAnother(long version, Copies held) {
+    Copies near = held.where(Copy::isAtOwnSite);
+    return !near.has(version, Copy::isServed)
+        && !near.versions(copy -> !copy.isHere() && copy.present() && copy.isActive()).isEmpty();
   }
 
   /** True if the site goes on with its own copy, so that it does not depend on its link. */
@@ -443,8 +455,8 @@ public final class NameVersions {
         : held.has(version, Copy::present) && !held.has(version, Copy::isInService);
   }
 
-  private static boolean isLost(VersionEntry current, Copies held) {
-    return !held.has(current.version(), copy -> true);
+  private static boolean isLost(VersionEntry entry, Copies held) {
+    return !held.has(entry.version(), copy -> true);
   }
 
   private long siteVersion(String model) {

@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class Register {
   /** Enough for three entries of each of 10,000 names. */
   public static final int MAX_ENTRIES = 32_768;
+
+  /** More than a name has for its weights. Fingerprints beyond that can be taken again. */
+  private static final int MAX_ASPECTS = 16;
 
   private final Map<Decision.Key, Decision> entries = new ConcurrentHashMap<>();
   private final Consumer<Decision> onChange;
@@ -81,12 +86,21 @@ public final class Register {
 
   /**
    * Forgets the names that no node has, if three quarters of the room are taken. Until then such a
-   * name stays, so that a node which returns with its old entries cannot undo later ones.
+   * name stays, so that a node which returns with its old entries cannot undo later ones. Also
+   * forgets the aspects of a name that has too many, with which a stolen node could fill the rest.
    */
   public synchronized void makeRoom(Supplier<Set<String>> heldNames) {
     if (entries.size() > MAX_ENTRIES / 4 * 3) {
       Set<String> held = heldNames.get();
-      entries.keySet().removeIf(key -> !held.contains(key.model()));
+      Function<Decision.Key, Decision.Key> group = key -> new Decision.Key(key.kind(), key.model());
+      Map<Decision.Key, Long> aspects =
+          entries.keySet().stream().collect(Collectors.groupingBy(group, Collectors.counting()));
+      entries
+          .keySet()
+          .removeIf(
+              key ->
+                  !held.contains(key.model())
+                      || aspects.getOrDefault(group.apply(key), 0L) > MAX_ASPECTS);
     }
   }
 }

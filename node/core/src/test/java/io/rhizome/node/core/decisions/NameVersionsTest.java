@@ -12,6 +12,7 @@ import io.rhizome.node.keys.NodeRights;
 import io.rhizome.store.state.StateDirectory;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -139,6 +140,36 @@ class NameVersionsTest {
   }
 
   @Test
+  void aNewNodeOfAShipDoesNotSwitchItBeforeItHasTheNewVersion() {
+    ship.push(1);
+    assertAllUse(1);
+    first.push(2);
+    mesh.settle();
+
+    Machine newcomer = mesh.add("ship");
+    first.register.all().stream()
+        .filter(heardFromCore -> !heardFromCore.key().kind().isOfSite())
+        .forEach(newcomer.register::merge);
+    newcomer.gossip();
+    mesh.settle();
+
+    assertThat(mesh.used()).containsExactly(2L, 2L, 2L, 1L, 1L);
+  }
+
+  @Test
+  void aPushReplacesAWaitingOneWhoseVersionNoNodeHas() {
+    serveOnThreeAndPush();
+    first.push(3);
+    first.remove();
+    mesh.settle();
+
+    second.push(2);
+    third.load(2);
+
+    assertAllUse(2);
+  }
+
+  @Test
   void aSwitchAtOnceWaitsNeitherForCopiesNorForSites() {
     serveOnThreeAndPush();
     ship.load(1);
@@ -223,13 +254,54 @@ class NameVersionsTest {
     assertAllUse(2);
   }
 
+  @Test
+  void aStolenNodeCannotHoldItsSiteAtAVersion() {
+    first.push(1);
+    mesh.settle();
+
+    send(
+        third,
+        new VersionEntry(Long.MAX_VALUE, 1, 1, VersionEntry.Mark.PLAIN, 0)
+            .as(Decision.Kind.SITE_VERSION, MODEL));
+    second.push(2);
+
+    assertAllUse(2);
+  }
+
+  @Test
+  void aStolenNodeCannotGiveWeightsAnEraThatNoChoiceHas() {
+    Decision.Key key = new Decision.Key(Decision.Kind.WEIGHTS, MODEL + "/ollama");
+    Decision chosen = new Decision(key, 0, 3, "chosen");
+
+    send(third, new Decision(key, 1, 1, "forged"));
+    first.register.merge(chosen);
+
+    assertThat(first.register.get(key.kind(), key.name())).isEqualTo(chosen);
+  }
+
+  @Test
+  void aStolenNodeCannotFillTheRegisterWithAspectsOfAHeldName() {
+    Register register = new Register(List.of(), change -> {});
+    register.decide(Decision.Kind.WEIGHTS, MODEL + "/ollama", "kept");
+    for (int i = 0; i < Register.MAX_ENTRIES; i++) {
+      register.decide(Decision.Kind.VECTORS, MODEL + "/" + i, "forged");
+    }
+
+    register.makeRoom(() -> Set.of(MODEL));
+    register.decide(Decision.Kind.VERSION, MODEL + "/1", "forged");
+
+    assertThat(register.all()).extracting(Decision::value).containsExactly("kept");
+  }
+
   private void send(Machine sender, VersionEntry entry) {
+    send(sender, entry.as(Decision.Kind.VERSION, MODEL));
+  }
+
+  private void send(Machine sender, Decision decision) {
     var unused =
         first.exchange.answer(
             sender.id,
-            ExchangeDecisionsRequest.newBuilder()
-                .addEntries(entry.as(Decision.Kind.VERSION, MODEL).toMessage())
-                .build());
+            ExchangeDecisionsRequest.newBuilder().addEntries(decision.toMessage()).build());
   }
 
   @Test

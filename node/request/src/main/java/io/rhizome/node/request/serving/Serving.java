@@ -443,7 +443,6 @@ public final class Serving {
     return hold.grow(bytes) ? null : ServingError.memoryFull(hold);
   }
 
-  /** Creates the dispatch for a request that falls back to another model version. */
   private Dispatch dispatch(Request request, long deadlineNanos, RouteLimits limits) {
     return new Dispatch(
         request,
