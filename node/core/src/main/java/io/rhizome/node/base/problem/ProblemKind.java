@@ -20,7 +20,7 @@ public enum ProblemKind {
       Severity.CRITICAL,
       "a node runs a release that [cannot work beside this one](upgrading.md#from-04-or-older)"),
 
-  MODEL_DOWN(Severity.CRITICAL, "only absent nodes hold a model"),
+  MODEL_DOWN(Severity.CRITICAL, "no node that is up has a model, or its current version"),
   MODEL_SHORT(Severity.WARNING, "a model has fewer copies than its placement asks for"),
   ENGINE_DOWN(
       Severity.WARNING,

@@ -115,6 +115,31 @@ public final class NameVersions {
         && siteVersion(model) != mesh.version();
   }
 
+  /**
+   * Returns the names whose version no present node has, although one has another version.
+   *
+   * @param seesAll false at a leaf, where a version without known copies may be at another leaf
+   */
+  public List<String> withoutHolder(boolean seesAll) {
+    return copies.get().entrySet().stream()
+        .filter(each -> lacksHolder(each.getKey(), each.getValue(), seesAll))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private boolean lacksHolder(String model, Copies held, boolean seesAll) {
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    long version = current.version();
+    Set<Long> present = held.versions(Copy::present);
+    return version != 0
+        && version == used(model)
+        && current.mark() != Mark.WITHDRAWN
+        && !present.isEmpty()
+        && !present.contains(version)
+        && (held.has(version, Copy::isInService)
+            || (seesAll && !held.versions(Copy::answers).isEmpty()));
+  }
+
   /** Returns the pushed version that waits for copies; 0 if there is none. */
   public long waiting(String model) {
     return waitingPush(model).version();

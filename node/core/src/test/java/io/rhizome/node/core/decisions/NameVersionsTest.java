@@ -109,6 +109,32 @@ class NameVersionsTest {
   }
 
   @Test
+  void aNameWhoseHolderIsAwayIsReportedUntilItStepsBack() {
+    pushTwoVersions();
+    assertThat(third.versions.withoutHolder(true)).isEmpty();
+
+    second.up = false;
+    mesh.settle();
+    assertThat(third.versions.withoutHolder(true)).containsExactly(MODEL);
+    assertThat(ship.versions.withoutHolder(false)).containsExactly(MODEL);
+
+    third.unload(2, Reach.ALL_NODES);
+    assertAllUse(1);
+    assertThat(first.versions.withoutHolder(true)).isEmpty();
+  }
+
+  @Test
+  void aNameWhoseVersionIsLostIsReportedExceptAtALeaf() {
+    pushTwoVersions();
+
+    second.remove();
+    mesh.settle();
+
+    assertThat(third.versions.withoutHolder(true)).containsExactly(MODEL);
+    assertThat(ship.versions.withoutHolder(false)).isEmpty();
+  }
+
+  @Test
   void aRemovedNameCanBeginAgainAtVersionOne() {
     pushTwoVersions();
     for (Machine machine : mesh.machines) {

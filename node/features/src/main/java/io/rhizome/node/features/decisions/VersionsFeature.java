@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +40,9 @@ public final class VersionsFeature implements Feature {
 
   /** A site that is behind for less time is no problem: it is fetching the new version. */
   private static final long PATIENCE_NANOS = 60_000_000_000L;
+
+  /** The most models that are reported as down. */
+  private static final int MAX_DOWN = 64;
 
   private final VersionsContext node;
   private final PlacementFeature placement;
@@ -166,10 +170,26 @@ public final class VersionsFeature implements Feature {
   @Override
   public List<Problem> problems() {
     long nowNanos = node.runtime().nanos();
-    return lags.entrySet().stream()
-        .filter(lag -> nowNanos - lag.getValue().sinceNanos() >= PATIENCE_NANOS)
-        .map(lag -> problem(lag.getKey()))
+    return Stream.concat(
+            lags.entrySet().stream()
+                .filter(lag -> nowNanos - lag.getValue().sinceNanos() >= PATIENCE_NANOS)
+                .map(lag -> problem(lag.getKey())),
+            versions.withoutHolder(!node.members().far().mayExist()).stream()
+                .filter(model -> !node.names().isSetByPolicy(model))
+                .limit(MAX_DOWN)
+                .map(this::downProblem))
         .toList();
+  }
+
+  private Problem downProblem(String model) {
+    long version = versions.decided(model);
+    return ProblemKind.MODEL_DOWN.of(
+        model,
+        "",
+        "model %s is down: no node that is up has its current version, %d"
+            .formatted(model, version),
+        "start a holder, or push the model again; to go back to another version, run `rhizome model unload %s --version %d --everywhere`"
+            .formatted(model, version));
   }
 
   private Problem problem(String model) {
