@@ -83,6 +83,11 @@ public final class RolloutEdits {
     long current = currentVersion(models, named);
     long tried = Math.max(current, stored == null ? 0 : stored.to());
     long to = fields.path("to").asLong(versions.last() > tried ? versions.last() : tried + 1);
+    if (fields.path("verdict").asText().equals("complete") && !versions.contains(to)) {
+      throw new InputException(
+          "this rollout would move all requests at once to version %d of '%s', which no node has; push it first, with --replace-vectors"
+              .formatted(to, model));
+    }
     // A version that was pushed before its rollout is current already.
     long from =
         fields

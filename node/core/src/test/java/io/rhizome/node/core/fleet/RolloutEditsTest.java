@@ -56,6 +56,17 @@ final class RolloutEditsTest {
   }
 
   @Test
+  void switchesAtOnceOnlyToAVersionThatANodeHas() {
+    fields.put("verdict", "complete");
+
+    assertSpec(
+        edits("", "", 0).start(fields, TestFleet.NODES, 1),
+        "from: 1, to: 2, verdict: complete, compare: {}");
+    assertThatThrownBy(() -> edits("", "", 0).start(fields, TestFleet.NODES, 3))
+        .hasMessageContainingAll("version 4 of 'm', which no node has", "push it first");
+  }
+
+  @Test
   void retriesARevertedVersionAsAnotherAttempt() {
     assertSpec(
         edits(STORED, "REVERTED", 0)
