@@ -50,10 +50,13 @@ record VersionEntry(long era, long step, long version, Mark mark, long oldCopies
     return era != other.era ? era > other.era : step > other.step;
   }
 
-  /** Returns the entry that follows this one. A version that was never pushed begins an era. */
+  /**
+   * Returns the entry that follows this one. A version that was never pushed begins an era, at step
+   * 1. Other entries skip that step, because their node may only have inferred the push.
+   */
   VersionEntry next(long chosen, Mark how, long replacedCopies) {
     return chosen > era
         ? new VersionEntry(chosen, 1, chosen, how, replacedCopies)
-        : new VersionEntry(era, step + 1, chosen, how, replacedCopies);
+        : new VersionEntry(era, Math.max(step, 1) + 1, chosen, how, replacedCopies);
   }
 }
