@@ -16,6 +16,7 @@ import io.rhizome.storm.activities.Pipelines;
 import io.rhizome.storm.activities.Problems;
 import io.rhizome.storm.activities.Pushes;
 import io.rhizome.storm.activities.Remedies;
+import io.rhizome.storm.activities.Replacements;
 import io.rhizome.storm.activities.Serving;
 import io.rhizome.storm.activities.Views;
 import io.rhizome.storm.activities.dishonest.Dishonesty;
@@ -50,7 +51,8 @@ import java.util.function.Function;
  */
 public final class Storm implements Scenario {
   /** Half of the seeds add each of these activities. {@code --activities default} adds none. */
-  private static final List<String> OPTIONAL = List.of("bundles", "addresses", "ollama");
+  private static final List<String> OPTIONAL =
+      List.of("bundles", "addresses", "ollama", "replacements");
 
   /** A single node has no use for these activities. */
   private static final List<String> NEED_A_PEER =
@@ -85,6 +87,7 @@ public final class Storm implements Scenario {
     all.put("bundles", Bundles::new);
     all.put("addresses", Addresses::new);
     all.put("ollama", OllamaCopies::new);
+    all.put("replacements", Replacements::new);
     return all;
   }
 

@@ -4,6 +4,8 @@ package io.rhizome.simulator.invariants;
 /** A promise of the mesh that both kinds of storm check. */
 public enum Invariant {
   RIGHT_ANSWER("no answer is wrong"),
+  NAMED_MODEL("each answer is that of the model which it names"),
+  PERMITTED_MODEL("only a permitted model answers"),
   DEADLINE("a request ends by its deadline"),
   HOLDER_IN_REACH("no request fails while a holder is in reach"),
   RESIDENCY("nothing is where policy forbids it"),

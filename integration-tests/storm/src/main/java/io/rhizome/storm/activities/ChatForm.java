@@ -2,9 +2,12 @@
 package io.rhizome.storm.activities;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.storm.edges.Engine;
 import io.rhizome.storm.world.Http;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** A way to ask a language model, and to read its answer. */
 enum ChatForm {
@@ -68,6 +71,13 @@ enum ChatForm {
       case TRITON -> prompt + Engine.answerTo(prompt);
       default -> Engine.answerTo(prompt);
     };
+  }
+
+  /** Returns the model that a whole answer names. */
+  AnsweringModel modelOf(Http.Answer answer) {
+    Map<String, String> headers = new HashMap<>();
+    answer.headers().forEach((name, value) -> headers.put(name.toString(), value));
+    return AnsweringModel.of(headers);
   }
 
   /** Reads a body, server-sent events or lines of JSON. A stream without an error looks whole. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities;
 
+import io.rhizome.node.protocol.AnsweringModel;
+import io.rhizome.simulator.invariants.Invariant;
 import io.rhizome.storm.edges.Engine;
 import io.rhizome.storm.edges.StandIn;
 import io.rhizome.storm.stage.Activity;
@@ -13,6 +15,7 @@ import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -21,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Asks a language model at all nodes, in all APIs. Up to two nodes have an engine for it. No answer
  * is wrong, none is cut without an error, and none fails while its entry reaches a live engine,
- * also if its stream has begun at the other.
+ * also if its stream has begun at the other. Each answer names the weights that first served the
+ * name, whatever engine {@link Replacements} adds.
  */
 public final class Chats implements Activity {
   private static final Duration PAUSE = Duration.ofMillis(1500);
@@ -35,6 +39,10 @@ public final class Chats implements Activity {
   private final World world;
   private final Mesh mesh;
   private final List<Attached> engines = new ArrayList<>();
+
+  /** The weights that each form has named first. */
+  private final Map<ChatForm, String> weights = new EnumMap<>(ChatForm.class);
+
   private int prompts;
 
   private record Attached(Engine engine, StandIn server, MeshNode node) {}
@@ -48,16 +56,20 @@ public final class Chats implements Activity {
   @Override
   public void setUp() {
     List<MeshNode> nodes = stage.permanent();
-    // Only engines of one kind can tell that they have the same weights.
-    String owner = world.random("engines").nextBoolean() ? "llamacpp" : "vllm";
+    String owner = owner(world);
     nodes.forEach(node -> attach(owner, owner + "-" + (engines.size() + 1), node));
     if (!world.await(LIMIT, () -> unmet().isEmpty())) {
       throw new IllegalStateException("the engines' model is not offered: " + unmet());
     }
   }
 
+  /** Returns the kind of all engines. Only engines of one kind can compare their weights. */
+  static String owner(World world) {
+    return world.random("engines").nextBoolean() ? "llamacpp" : "vllm";
+  }
+
   private void attach(String owner, String name, MeshNode node) {
-    Engine engine = new Engine(owner);
+    Engine engine = new Engine(owner, false);
     StandIn server = new StandIn(stage, "engine", name, node.site(), engine::listen);
     engines.add(new Attached(engine, server, node));
     String url = "http://" + server.address() + ":" + Engine.PORT;
@@ -102,6 +114,7 @@ public final class Chats implements Activity {
     if (reply.failed() ? !right.startsWith(reply.text()) : !right.equals(reply.text())) {
       world.violation("no chat is wrong, or cut without an error", evidence);
     } else if (!reply.failed()) {
+      judgeModel(form, form.modelOf(answer), evidence);
       boolean faulty = engines.stream().anyMatch(engine -> !served(engine, entry, start));
       world.reached(faulty ? "a chat is answered beside a faulty engine" : "a chat is answered");
       if (engines.stream().anyMatch(engine -> engine.engine().wasAskedToContinue(prompt))) {
@@ -109,6 +122,15 @@ public final class Chats implements Activity {
       }
     } else if (engines.stream().anyMatch(engine -> served(engine, entry, start))) {
       world.violation("no chat fails while its entry can reach a live engine", evidence);
+    }
+  }
+
+  /** The text was right, so the name's own weights gave it. */
+  private void judgeModel(ChatForm form, AnsweringModel named, String evidence) {
+    if (!named.name().equals(Engine.MODEL)
+        || named.weights().isEmpty()
+        || !weights.computeIfAbsent(form, first -> named.weights()).equals(named.weights())) {
+      world.violation(Invariant.NAMED_MODEL.text(), evidence + " names " + named);
     }
   }
 

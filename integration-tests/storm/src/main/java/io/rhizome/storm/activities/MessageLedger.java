@@ -2,6 +2,7 @@
 package io.rhizome.storm.activities;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.simulator.invariants.Invariant;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.World;
@@ -67,6 +68,9 @@ final class MessageLedger {
     if (doubled % 2 != 0 || trails == null) {
       world.violation("each result is the right answer to a message", result.toString());
       return;
+    }
+    if (!result.path("models").toString().equals("[\"plain:1\"]")) {
+      world.violation(Invariant.NAMED_MODEL.text(), result.toString());
     }
     String id = result.path("id").asText();
     Long earlier = values.putIfAbsent(id, value);

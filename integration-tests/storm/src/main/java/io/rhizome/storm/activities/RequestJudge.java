@@ -129,7 +129,7 @@ final class RequestJudge {
         return false;
       }
       if (request.model().equals(SharedModel.NAME)) {
-        return !request.hasItsRows();
+        return request.version() != 1 || !request.hasItsRows();
       }
       List<LinearModel> known = Objects.requireNonNull(versions.get(request.model()));
       int version = request.version();

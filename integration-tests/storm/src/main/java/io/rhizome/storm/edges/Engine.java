@@ -37,11 +37,17 @@ public final class Engine {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final String owner;
+  private final boolean otherWeights;
   private final Set<String> continued = new HashSet<>();
 
-  /** Creates an engine whose list of models names the owner {@code llamacpp} or {@code vllm}. */
-  public Engine(String owner) {
+  /**
+   * Creates an engine whose list of models names the owner {@code llamacpp} or {@code vllm}.
+   *
+   * @param otherWeights true for weights under the same name that answer every prompt wrongly
+   */
+  public Engine(String owner, boolean otherWeights) {
     this.owner = owner;
+    this.otherWeights = otherWeights;
   }
 
   /** Returns the right answer to a prompt of letters and digits. */
@@ -88,15 +94,16 @@ public final class Engine {
         body.at("/messages/0/content")
             .asText(body.path("prompt").asText(body.path("input").asText()));
     // A completion has the begun answer right behind its prompt.
-    String prompt = asked.replaceFirst("^(p\\d+)p.*", "$1");
-    String begun = body.at("/messages/1/content").asText(asked.substring(prompt.length()));
+    String own = asked.replaceFirst("^(p\\d+)p.*", "$1");
+    String prompt = otherWeights ? "other" + own : own;
+    String begun = body.at("/messages/1/content").asText(asked.substring(own.length()));
     return switch (context.path()) {
       case "/v1/models" ->
           json(
               """
               {"object":"list","data":[{"id":"%s","owned_by":"%s","max_model_len":4096,\
-              "root":"storm/talker","meta":{"size":1,"n_params":1,"n_vocab":1,"n_embd":1}}]}"""
-                  .formatted(MODEL, owner));
+              "root":"storm/%s","meta":{"size":%d,"n_params":1,"n_vocab":1,"n_embd":1}}]}"""
+                  .formatted(MODEL, owner, otherWeights ? "other" : MODEL, otherWeights ? 2 : 1));
       case "/props" -> json("{\"total_slots\":2,\"default_generation_settings\":{\"n_ctx\":4096}}");
       case "/health_generate" -> HttpResponse.of(HttpStatus.OK);
       case "/v1/embeddings" ->

@@ -74,7 +74,7 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
   }
 
   private static String body(String model, long x) {
-    if (model.equals(SharedModel.NAME)) {
+    if (model.startsWith(SharedModel.NAME)) {
       return SharedModel.body(x);
     }
     return "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"INT64\",\"shape\":[2],\"data\":[%d,1]}]}"
@@ -96,7 +96,9 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
             .equals("[" + expected.factor() * x + "," + expected.factor() + "]");
   }
 
-  /** Returns whether a request to the {@link SharedModel} got all its rows back, in their order. */
+  /**
+   * Returns whether a {@link SharedModel} gave all rows in their order, as the named version does.
+   */
   public boolean hasItsRows() {
     return answer
         .json()
@@ -104,7 +106,7 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
         .valueStream()
         .map(JsonNode::asInt)
         .toList()
-        .equals(SharedModel.pixels(x));
+        .equals(SharedModel.pixels(x).stream().map(gray -> gray * version()).toList());
   }
 
   /** The version that the answer names. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Program;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.stream.IntStream;
 /**
  * The model {@code shared}, which takes 150 ms to return the pixels of its images. Its two holders
  * share each request. No two images of a request are equal, so an answer shows a row out of place.
+ * Each version multiplies the pixels by its number.
  */
 public final class SharedModel {
   public static final String NAME = "shared";
@@ -24,23 +26,28 @@ public final class SharedModel {
 
   /** Pins the model at the holders of {@link PlainModel}. */
   public static void provide(Stage stage) {
+    push(stage, NAME, 1).orThrow();
+  }
+
+  /** Pushes a version to those holders, under a name that begins with {@value #NAME}. */
+  public static Program push(Stage stage, String name, int version) {
     List<MeshNode> holders = PlainModel.holders(stage);
-    stage
+    return stage
         .mesh()
         .operate(
             holders.get(0),
             "model",
             "push",
             "--engine=timer",
-            "--name=" + NAME,
+            "--name=" + name,
+            "--model-version=" + version,
             "--param=service_millis=150",
             "--param=echo=true",
             "--input=x:FP32[-1,1,1,1]",
             "--output=y:FP32[-1,1,1,1]",
-            "--preprocess=decode(gray) resize(1,1)",
+            "--preprocess=decode(gray) resize(1,1) scale(" + version + ")",
             "--on="
-                + holders.stream().map(MeshNode::name).distinct().collect(Collectors.joining(",")))
-        .orThrow();
+                + holders.stream().map(MeshNode::name).distinct().collect(Collectors.joining(",")));
   }
 
   /** Returns the gray value of each image of a request. */

@@ -26,7 +26,10 @@ public final class Http {
   /** The pool of connections to each address. */
   private final Map<String, WebClient> clients = new HashMap<>();
 
-  /** An answer. If the connection failed, the status is 0 and the text says why. */
+  /**
+   * An answer, whose headers include its trailers. If the connection failed, the status is 0 and
+   * the text says why.
+   */
   public record Answer(int status, String text, HttpHeaders headers) {
     public JsonNode json() {
       try {
@@ -71,13 +74,17 @@ public final class Http {
     try {
       AggregatedHttpResponse answer =
           request
+              .disablePathParams()
               .path(url)
               .header("authorization", "Bearer " + key)
               .responseTimeout(limit)
               .execute()
               .aggregate()
               .join();
-      return new Answer(answer.status().code(), answer.contentUtf8(), answer.headers());
+      return new Answer(
+          answer.status().code(),
+          answer.contentUtf8(),
+          answer.headers().toBuilder().add(answer.trailers()).build());
     } catch (CompletionException e) {
       return new Answer(0, String.valueOf(e.getCause()), HttpHeaders.of());
     }

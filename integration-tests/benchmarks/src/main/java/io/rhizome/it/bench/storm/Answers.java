@@ -43,9 +43,12 @@ final class Answers {
         .formatted(OnnxWriter.INPUT, input);
   }
 
-  static boolean isRightTensor(JsonNode response, int input) {
-    return response.at("/outputs/0/data/0").asDouble()
-        == output(input, response.path("model_version").asInt());
+  /** Returns whether a response is that of the version which it names, and that version exists. */
+  static boolean isRightTensor(JsonNode response, String model, int input) {
+    int version = response.path("model_version").asInt();
+    return response.path("model_name").asText().equals(model)
+        && (version == 1 || (version == 2 && model.equals(Layout.PLACED_MODEL)))
+        && response.at("/outputs/0/data/0").asDouble() == output(input, version);
   }
 
   static String chatRequest(String model, int tokens, boolean stream) {

@@ -55,7 +55,7 @@ final class JobWork {
     boolean isRight(int item, JsonNode result) {
       return isChat()
           ? result.findPath("content").asText().equals(Answers.chatText(LEAST_TOKENS + item))
-          : Answers.isRightTensor(result, input(item));
+          : Answers.isRightTensor(result, model(), input(item));
     }
 
     private int input(int item) {

@@ -40,7 +40,10 @@ final class ModelClients {
     JsonNode answer = reply.json();
     Event.Outcome outcome = Event.Outcome.FAILED;
     if (reply.isOk()) {
-      outcome = Answers.isRightTensor(answer, input) ? Event.Outcome.ANSWERED : Event.Outcome.WRONG;
+      outcome =
+          Answers.isRightTensor(answer, model, input)
+              ? Event.Outcome.ANSWERED
+              : Event.Outcome.WRONG;
     }
     String holder = answer.at("/parameters/rhizome_served_by").asText();
     record(entry, model, beginMillis, outcome, holder, "input " + input + ": " + reply.describe());
