@@ -23,9 +23,8 @@
     <module>model-store</module>
     <module>node</module>
     <module>simulator</module>
-    <module>integration-tests/storm</module>
+    <!-- Storms and benchmarks are built only by the profiles that use them. -->
     <module>integration-tests</module>
-    <module>integration-tests/benchmarks</module>
   </modules>
 
   <properties>
@@ -716,6 +715,10 @@
     <profile>
       <!-- All code checks and all tests: .ci/run. -->
       <id>full</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
@@ -757,6 +760,10 @@
     <profile>
       <!-- All tests, with those of endurance at full length: .ci/nightly. -->
       <id>nightly</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
@@ -766,6 +773,10 @@
     <profile>
       <!-- -Dtest=NAME runs that class even if it is slow, in whichever module has it. -->
       <id>named-unit-test</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
       <activation>
         <property>
           <name>test</name>
@@ -779,6 +790,10 @@
     <profile>
       <!-- -Dit.test=NAME runs that class alone, in whichever module has it. -->
       <id>named-integration-test</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
       <activation>
         <property>
           <name>it.test</name>
@@ -803,6 +818,10 @@
       <!-- Compiles the product and nothing else, without the code checks: for a first run, which
            changes no code. deploy/build-if-needed uses it; `mvn -Pfull verify` checks everything. -->
       <id>product</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
       <properties>
         <!-- Apart from the checked ones: else Maven would take these for up to date, and not check. -->
         <classes.directory>unchecked-classes</classes.directory>
