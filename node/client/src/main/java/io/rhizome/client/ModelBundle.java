@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client;
 
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -62,5 +64,17 @@ public record ModelBundle(
   public static ModelBundle torchScript(
       Path file, List<TensorSpec> inputs, List<TensorSpec> outputs) {
     return new ModelBundle("pytorch", new TreeMap<>(Map.of("model.pt", file)), inputs, outputs);
+  }
+
+  /** Refuses a file that a link leads out of its folder. In "data/w", "data" may be that link. */
+  void requireOwnFiles() throws IOException {
+    for (Map.Entry<String, Path> file : files.entrySet()) {
+      Path name = Path.of(file.getKey());
+      Path top = file.getValue().toAbsolutePath();
+      for (int i = file.getValue().endsWith(name) ? name.getNameCount() : 1; i > 1; i--) {
+        top = top.resolveSibling("");
+      }
+      LinkedFiles.requireInside(List.of(file.getValue()), top.resolveSibling(""));
+    }
   }
 }

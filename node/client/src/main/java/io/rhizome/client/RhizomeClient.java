@@ -11,7 +11,6 @@ import io.rhizome.client.calls.JobFollower;
 import io.rhizome.client.calls.JobProtocol;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.KnownMesh;
-import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.client.calls.MeshConnection;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.client.calls.NodeAddress;
@@ -189,9 +188,7 @@ public final class RhizomeClient implements AutoCloseable {
       throw new IllegalStateException(
           "pushing a model needs an operator's key: connect with operatorKey(FILE)");
     }
-    for (Path file : model.files().values()) {
-      LinkedFiles.requireInOwnFolder(file);
-    }
+    model.requireOwnFiles();
     Identity signer = Identity.load(operatorKey);
     return mesh.atOneNode(node -> push(node, signer, name, model));
   }
