@@ -85,7 +85,10 @@ final class WorkingMemory {
       double size = input.data().remaining();
       if (input.name().equals("attention_mask") && shape.size() == 2) {
         double pairs = attentionBytes == 0 ? shape.get(1) : 0;
-        bytes += (BYTES_PER_TOKEN + BYTES_PER_TOKEN_PAIR * pairs) * shape.get(0) * shape.get(1);
+        bytes +=
+            (BYTES_PER_TOKEN + BYTES_PER_TOKEN_PAIR * pairs)
+                * shape.get(0)
+                * newTokens(inputs, shape.get(1));
       } else if (input.name().equals("input_values") && shape.size() == 2) {
         bytes += SOUND_FACTOR * size;
       } else if (shape.size() >= IMAGE_RANK && !input.name().startsWith("past")) {
@@ -98,6 +101,16 @@ final class WorkingMemory {
       }
     }
     return (long) bytes;
+  }
+
+  /** Returns the tokens that a call computes. A decoder's mask also covers its cached ones. */
+  private static long newTokens(List<Tensor> inputs, long masked) {
+    for (Tensor input : inputs) {
+      if (input.name().equals("input_ids") && input.shape().size() == 2) {
+        return Math.min(masked, input.shape().get(1));
+      }
+    }
+    return masked;
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class WorkingMemoryTest {
@@ -36,6 +37,17 @@ class WorkingMemoryTest {
     TensorSpec spec = TensorSpec.parse(input);
     List<Tensor> inputs = List.of(Tensors.zeros(spec, spec.shape()));
     return WorkingMemory.estimate(inputs, attentionBytes, modelBytes) >> 20;
+  }
+
+  @Test
+  void aStepOfADecoderComputesOnlyItsNewTokens() {
+    List<Tensor> inputs =
+        Stream.of("input_ids:INT64[1,1]", "attention_mask:INT64[1,4096]")
+            .map(TensorSpec::parse)
+            .map(spec -> Tensors.zeros(spec, spec.shape()))
+            .toList();
+
+    assertThat(WorkingMemory.estimate(inputs, 0, LARGE)).isBetween(96L * 4_096, 1L << 20);
   }
 
   @Test
