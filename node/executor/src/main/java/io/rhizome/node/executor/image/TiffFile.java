@@ -106,11 +106,12 @@ final class TiffFile {
     TiffDirectory directory = new TiffDirectory(file);
     bytes = file.slice().order(directory.order());
     Orientation.Tags tags = new Orientation.Tags().addExif(file);
+    ByteBuffer xmp = ByteBuffer.allocate(0);
     for (TiffDirectory.Entry entry : directory.entries()) {
       if (entry.tag() == JPEG_TABLES) {
         jpegTables = entry.data();
       } else if (entry.tag() == XMP && entry.count() > 0) {
-        tags.addXmp(entry.data());
+        xmp = entry.data();
       }
       for (Tag tag : Tag.values()) {
         if (tag.number == entry.tag() && entry.count() > 0 && !fields.containsKey(tag)) {
@@ -118,6 +119,8 @@ final class TiffFile {
         }
       }
     }
+    // Only the last is searched, because thousands of entries may name the same bytes.
+    tags.addXmp(xmp);
     int width = required(Tag.IMAGE_WIDTH)[0];
     int height = required(Tag.IMAGE_LENGTH)[0];
     ycbcr = first(Tag.PHOTOMETRIC_INTERPRETATION, 0) == YCBCR;
@@ -241,6 +244,11 @@ final class TiffFile {
     long pieces = (long) EncodedImage.reduce(width, columns) * EncodedImage.reduce(height, rows);
     if (size > MAX_PIECE_BYTES || pieces * size > 2 * EncodedImage.MAX_DECODED_BYTES) {
       throw unsupported("strips or tiles as large as %d bytes".formatted(size));
+    }
+    // Each piece is decoded with its own copy of the tables.
+    if (first(Tag.COMPRESSION, UNCOMPRESSED) == JPEG
+        && pieces * jpegTables.remaining() > EncodedImage.MAX_DECODED_BYTES) {
+      throw unsupported("JPEG tables of %d bytes".formatted(jpegTables.remaining()));
     }
     int planes = first(Tag.PLANAR_CONFIGURATION, 1) == 1 ? 1 : first(Tag.SAMPLES_PER_PIXEL, 1);
     if (offsets.length != pieces * planes || lengths.length != offsets.length) {

@@ -63,8 +63,10 @@ final class WebpFile {
       throw new ImageException("a damaged WebP: it has no image");
     }
     if (stripped != null) {
-      stripped.put(ascii("RIFF")).putInt(Integer.reverseBytes(4 + pixels.limit()));
-      stripped.put(ascii("WEBP")).put(pixels.duplicate());
+      // ffmpeg ignores a chunk of an odd size unless its padding follows.
+      byte[] padding = new byte[pixels.limit() % 2];
+      stripped.put(ascii("RIFF")).putInt(Integer.reverseBytes(4 + pixels.limit() + padding.length));
+      stripped.put(ascii("WEBP")).put(pixels.duplicate()).put(padding);
     }
     EncodedImage image = describe(file, pixels, tags.orientation());
     if (canvas != null && !canvas.equals(new ImageSize(image.height(), image.width()))) {

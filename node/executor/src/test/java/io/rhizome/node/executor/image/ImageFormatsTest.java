@@ -10,9 +10,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -83,6 +85,53 @@ class ImageFormatsTest {
 
     assertThatThrownBy(() -> Images.decode(tiff.array(), "rgb", 4, 4))
         .hasMessageEndingWith("has too many pixels");
+  }
+
+  @Test
+  @Timeout(60)
+  void searchesOnlyTheLastXmpOfATiff() throws Exception {
+    ByteBuffer tiff = tiffWith("l.tif", 65_000, 700, 1, 1 << 20);
+    tiff.put(file("l.tif").length, "tiff:Orientation>6".getBytes(StandardCharsets.US_ASCII));
+
+    assertThat(EncodedImage.parse(tiff).orientation().value()).isEqualTo(6);
+  }
+
+  @Test
+  void refusesATiffWhoseJpegTablesWouldBeCopiedForLong() throws Exception {
+    ByteBuffer tiff = tiffWith("jpeg.tif", 1, 347, 7, 1 << 20);
+    for (int at = tiff.getInt(4) + 2; at < tiff.limit(); at += 12) {
+      // The image gets 1,000 strips of one row.
+      if (tiff.getShort(at) == 257 || tiff.getShort(at) == 278) {
+        tiff.putInt(at + 8, tiff.getShort(at) == 257 ? 1_000 : 1);
+      }
+    }
+
+    assertThatThrownBy(() -> EncodedImage.parse(tiff)).hasMessageContaining("JPEG tables of");
+  }
+
+  /** Appends zeros, and a directory with further entries that all name them. */
+  private static ByteBuffer tiffWith(String name, int entries, int tag, int type, int zeros)
+      throws IOException {
+    ByteBuffer old = ByteBuffer.wrap(file(name)).order(ByteOrder.LITTLE_ENDIAN);
+    int count = old.getShort(old.getInt(4));
+    int directoryAt = old.limit() + zeros;
+    ByteBuffer tiff = ByteBuffer.allocate(directoryAt + 2 + 12 * (count + entries));
+    tiff.order(old.order()).put(old.array()).putInt(4, directoryAt).position(directoryAt);
+    tiff.putShort((short) (count + entries)).put(old.slice(old.getInt(4) + 2, 12 * count));
+    for (int i = 0; i < entries; i++) {
+      tiff.putShort((short) tag).putShort((short) type).putInt(zeros).putInt(old.limit());
+    }
+    return tiff.flip();
+  }
+
+  @Test
+  void padsTheChunkOfAWebpToAnEvenSize() throws Exception {
+    // "RIFF", 18 bytes, "WEBP", and a chunk "VP8L" of 5 bytes with its padding.
+    ByteBuffer webp =
+        ByteBuffer.wrap(
+            HexFormat.of().parseHex("5249464612000000574542505650384c050000002f0000000000"));
+
+    assertThat(EncodedImage.parse(webp).stripped()).isEqualTo(webp);
   }
 
   @Test
