@@ -31,8 +31,8 @@ public record EncodedImage(
   /** The maximum size of an image that is decoded at once: 13.9 million pixels of 8-bit RGB. */
   public static final long MAX_WHOLE_BYTES = 40L << 20;
 
-  /** The maximum size of a reduced image, which is still larger than the inputs of models. */
-  static final long MAX_REDUCED_BYTES = 16L << 20;
+  /** A larger progressive JPEG reaches the decoder as a sequential one. */
+  private static final long MAX_PROGRESSIVE_BYTES = 4L << 20;
 
   /** The most that a stripped copy adds to a file, such as the standard tables of JPEG. */
   private static final int MAX_ADDED_BYTES = 1 << 10;
@@ -44,8 +44,8 @@ public record EncodedImage(
   public enum Coding {
     PNG("PNG"),
     JPEG("JPEG"),
-    /** A sequential JPEG with a scan for each colour. */
-    PLANAR_JPEG("JPEG"),
+    /** A sequential JPEG with a scan for each colour, or a progressive one that lacks scans. */
+    BUFFERED_JPEG("JPEG"),
     PROGRESSIVE_JPEG("JPEG"),
     LOSSY_WEBP("WebP"),
     LOSSLESS_WEBP("WebP"),
@@ -109,8 +109,13 @@ public record EncodedImage(
 
   boolean isJpeg() {
     return coding == Coding.JPEG
-        || coding == Coding.PLANAR_JPEG
+        || coding == Coding.BUFFERED_JPEG
         || coding == Coding.PROGRESSIVE_JPEG;
+  }
+
+  /** True if the decoder gets the file through {@link ProgressiveJpeg}. */
+  boolean isRewritten() {
+    return coding == Coding.PROGRESSIVE_JPEG && decodedBytes() > MAX_PROGRESSIVE_BYTES;
   }
 
   /** True for a JPEG whose colours the decoder must leave as they are coded. */
@@ -163,14 +168,8 @@ public record EncodedImage(
 
   /** Returns the factor by which each side shrinks during decoding; 1 if the image fits. */
   int stepWithin(long bytes) {
-    if (decodedBytes() <= bytes) {
-      return 1;
-    }
-    if (coding == Coding.PROGRESSIVE_JPEG) {
-      return ProgressiveJpeg.STEP;
-    }
-    int step = 2;
-    while (decodedBytes(step) > Math.min(bytes, MAX_REDUCED_BYTES)) {
+    int step = 1;
+    while (decodedBytes(step) > bytes) {
       step++;
     }
     return step;
@@ -182,7 +181,7 @@ public record EncodedImage(
       return 0;
     }
     long decoder = 0;
-    if (coding == Coding.PROGRESSIVE_JPEG && step > 1) {
+    if (isRewritten()) {
       decoder = ProgressiveJpeg.workingBytes(this);
     } else if (coding == Coding.TIFF) {
       decoder = new TiffFile(file).workingBytes();
@@ -190,6 +189,17 @@ public record EncodedImage(
       decoder = WebpPixels.workingBytes(this);
     }
     return decodedBytes(step) + decoder + file.remaining();
+  }
+
+  /** Returns the memory that decoding takes outside the heap, for that many bytes of pixels. */
+  long nativeBytes(long pixelsBytes) {
+    return switch (coding) {
+      // libjpeg holds a coefficient of 16 bits for each sample.
+      case BUFFERED_JPEG, PROGRESSIVE_JPEG -> isRewritten() ? 0 : Short.BYTES * decodedBytes();
+      case LOSSY_WEBP -> pixelsBytes;
+      case LOSSLESS_WEBP -> WebpPixels.needsFfmpeg(this) ? decodedBytes() + 2 * pixelsBytes : 0;
+      default -> 0;
+    };
   }
 
   /** Rejects empty or oversized dimensions. */

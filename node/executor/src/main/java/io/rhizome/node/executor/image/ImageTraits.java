@@ -27,7 +27,8 @@ public final class ImageTraits {
     traits.put("width", (double) size.width());
     traits.put("height", (double) size.height());
     int step = image.stepWithin(DECODED_BYTES);
-    if (image.workingBytes(step) <= MAX_WORKING_BYTES && !WebpPixels.needsFfmpeg(image)) {
+    long bytes = image.workingBytes(step) + image.nativeBytes(image.decodedBytes(step));
+    if (bytes <= MAX_WORKING_BYTES && !WebpPixels.needsFfmpeg(image)) {
       addPixels(RasterPixels.decode(image.withoutOrientation(), step, true), traits);
     }
     return traits;

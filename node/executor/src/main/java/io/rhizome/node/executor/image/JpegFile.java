@@ -54,7 +54,10 @@ final class JpegFile {
   private static final int HEADER_BYTES = ADOBE_AT + ADOBE_TRANSFORM + 1;
 
   /** The end of a sequential scan's header. Samsung's phones write zeros there. */
-  private static final byte[] WHOLE_BLOCKS = {0, 63, 0};
+  static final byte[] WHOLE_BLOCKS = {0, 63, 0};
+
+  /** libjpeg smooths the blocks of a progressive file unless it has all bits of this many. */
+  private static final int SMOOTHED_POSITIONS = 10;
 
   private static final ByteBuffer STANDARD_TABLES = standardTables();
 
@@ -119,6 +122,7 @@ final class JpegFile {
     Frame frame = null;
     int scans = 0;
     int scanComponents = 0;
+    int finished = 0;
     if (stripped != null) {
       stripped.position(HEADER_BYTES).put(STANDARD_TABLES.duplicate());
     }
@@ -144,6 +148,7 @@ final class JpegFile {
           throw new ImageException("a JPEG of more than %d scans".formatted(MAX_SCANS));
         }
         scanComponents = unsigned(from + 2, 1);
+        finished += scanComponents * finishedPositions(at - WHOLE_BLOCKS.length);
         if (stripped != null && frame.coding() == Coding.JPEG) {
           stripped.put(stripped.position() - WHOLE_BLOCKS.length, WHOLE_BLOCKS);
         }
@@ -160,10 +165,12 @@ final class JpegFile {
       stripped.putShort((short) (0xff00 | EOI));
       stripped.put(0, header(isYcbcr(frame), 0), 0, HEADER_BYTES);
     }
-    boolean planar =
-        frame.coding() == Coding.JPEG && (scans > 1 || scanComponents < frame.components());
+    boolean buffered =
+        frame.coding() == Coding.JPEG
+            ? scans > 1 || scanComponents < frame.components()
+            : finished != SMOOTHED_POSITIONS * frame.components();
     Colours colours = colours(frame);
-    Coding coding = planar ? Coding.PLANAR_JPEG : frame.coding();
+    Coding coding = buffered ? Coding.BUFFERED_JPEG : frame.coding();
     if (stripped == null && frame.halfHeight() && isYcbcr(frame) && HalfHeightChroma.IS_NEEDED) {
       colours = Colours.HALF_HEIGHT_YCBCR;
     }
@@ -176,11 +183,18 @@ final class JpegFile {
             frame.components(),
             colours,
             tags.orientation());
-    if (planar && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
+    if (buffered && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
       // The decoder would hold all coefficients outside the heap.
-      throw new ImageException("a large JPEG with a scan for each colour: save it again");
+      throw new ImageException(
+          "a large JPEG with a scan for each colour, or without its last scans: save it again");
     }
     return image;
+  }
+
+  /** Counts the smoothed positions whose last bit a scan has, from the end of its header. */
+  private int finishedPositions(int from) throws ImageException {
+    int last = Math.min(unsigned(from + 1, 1), SMOOTHED_POSITIONS - 1);
+    return (unsigned(from + 2, 1) & 0xf) == 0 ? Math.max(0, last - unsigned(from, 1) + 1) : 0;
   }
 
   private void readMetadata(int marker, ByteBuffer segment) {

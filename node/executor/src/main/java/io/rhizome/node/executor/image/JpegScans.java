@@ -6,38 +6,45 @@ import static io.rhizome.node.executor.image.EncodedImage.reduce;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the coefficients of a JPEG (ITU-T T.81, annexes F and G). It keeps the four lowest of each
- * block, or only checks them. It skips the progressive scans that add nothing but the last bits to
- * those. A damaged file may also cause a runtime exception.
+ * Reads the coefficients of a JPEG (ITU-T T.81, annexes F and G), or only checks them. Each scan
+ * keeps its own position in the file, so only one row of coded units is in memory. A damaged file
+ * may also cause a runtime exception. Not thread-safe.
  */
 final class JpegScans {
-  private static final int DQT = 0xdb;
+  static final int DQT = 0xdb;
   private static final int DRI = 0xdd;
   static final int BLOCK_SIDE = 8;
   static final int MAX_SAMPLING = 4;
-  private static final int AC_TABLES = 0x10;
-  private static final int LAST_POSITION = 63;
+  static final int AC_TABLES = 0x10;
+  static final int BLOCK_SIZE = BLOCK_SIDE * BLOCK_SIDE;
+  private static final int LAST_POSITION = BLOCK_SIZE - 1;
+
+  /** A check skips the progressive scans that begin after this position, or that refine. */
+  private static final int LAST_CHECKED = 4;
+
+  /** The symbol for sixteen zeros. */
+  static final int ZEROS = 0xf0;
 
   /** Twice the largest coefficient of 8-bit pixels. Decoders overflow differently beyond it. */
   private static final int MAX_COEFFICIENT = 2_048;
-
-  /** The zigzag positions that are kept: the mean, and a half wave across, down and both ways. */
-  static final int[] KEPT = {0, 1, 2, 4};
 
   private final EncodedImage image;
   private final boolean keeps;
   private final ByteBuffer in;
   final List<Component> components = new ArrayList<>();
   private final Map<Integer, Bits.Table> tables = new HashMap<>();
-  final int[][] quantisation = new int[16][64];
-  int maxAcross;
-  int maxDown;
+  private final List<Scan> scans = new ArrayList<>();
+  private final int[][] quantisation = new int[16][];
+  private int maxAcross;
+  private int maxDown;
   private int restartInterval;
+  private boolean progressive;
   boolean ycbcr;
 
   /** One colour channel. It has {@code across} by {@code down} blocks in each coded unit. */
@@ -45,20 +52,32 @@ final class JpegScans {
     final int id;
     final int across;
     final int down;
-    final int quantisation;
-    int columns;
+    private final int quantisation;
+
+    /** The table of quantisation at the component's first scan; empty before that. */
+    int[] steps = {};
+
+    /** The blocks of one row of units, each in zigzag order. */
     short[] coefficients = {};
 
-    Component(ByteBuffer frame) {
+    private int columns;
+
+    /** The low bits that each position still lacks; -1 before its first scan. */
+    private final int[] missingBits = new int[BLOCK_SIZE];
+
+    /** Reads a component of a frame header. The sampling of a lone one has no effect. */
+    private Component(ByteBuffer frame, boolean alone) {
       id = frame.get();
       int sampling = frame.get() & 0xff;
-      across = sampling >> 4;
-      down = sampling & 0xf;
+      across = alone ? 1 : sampling >> 4;
+      down = alone ? 1 : sampling & 0xf;
       quantisation = frame.get();
+      Arrays.fill(missingBits, -1);
     }
 
+    /** Returns the position of a block in {@link #coefficients}. */
     int block(int row, int column) {
-      return (row * columns + column) * KEPT.length;
+      return (row % down * columns + column) * BLOCK_SIZE;
     }
   }
 
@@ -68,8 +87,8 @@ final class JpegScans {
     this.in = image.stripped().position(2);
   }
 
-  /** Returns the kept coefficients of a progressive file. */
-  static JpegScans read(EncodedImage image) throws IOException, ImageException {
+  /** Finds the scans of a progressive file, for {@link #readRow}. */
+  static JpegScans open(EncodedImage image) throws IOException, ImageException {
     JpegScans scans = new JpegScans(image, true);
     scans.readSegments();
     return scans;
@@ -80,13 +99,36 @@ final class JpegScans {
     new JpegScans(image, false).readSegments();
   }
 
+  /** Returns the coded units in a row. */
+  int columns() {
+    return reduce(image.width(), BLOCK_SIDE * maxAcross);
+  }
+
+  /** Returns the rows of coded units. */
+  int rows() {
+    return reduce(image.height(), BLOCK_SIDE * maxDown);
+  }
+
+  /** Reads the coefficients of the next row of units, which has that number. */
+  void readRow(int row) throws IOException {
+    for (Component component : components) {
+      Arrays.fill(component.coefficients, (short) 0);
+    }
+    for (Scan scan : scans) {
+      scan.readRow(row);
+    }
+  }
+
   private void readSegments() throws IOException {
     for (int marker = nextSegment(); marker != JpegFile.EOI; marker = nextSegment()) {
       ByteBuffer segment = in.slice(in.position() + 2, (in.getShort() & 0xffff) - 2);
       in.position(in.position() + segment.limit());
       switch (marker) {
-        case JpegFile.SOF0, JpegFile.SOF0 + 1, JpegFile.SOF2 -> readFrame(segment);
-        case JpegFile.SOS -> new Scan(segment).read();
+        case JpegFile.SOF0, JpegFile.SOF0 + 1, JpegFile.SOF2 -> {
+          progressive = marker == JpegFile.SOF2;
+          readFrame(segment);
+        }
+        case JpegFile.SOS -> new Scan(segment).begin();
         case JpegFile.DHT -> {
           while (segment.hasRemaining()) {
             tables.put(segment.get() & 0xff, new Bits.Table(segment));
@@ -122,7 +164,8 @@ final class JpegScans {
   private void readQuantisation(ByteBuffer segment) {
     while (segment.hasRemaining()) {
       int kind = segment.get();
-      int[] table = quantisation[kind & 0xf];
+      int[] table = new int[BLOCK_SIZE];
+      quantisation[kind & 0xf] = table;
       for (int i = 0; i < table.length; i++) {
         table[i] = kind >> 4 == 0 ? segment.get() & 0xff : segment.getShort() & 0xffff;
       }
@@ -132,7 +175,7 @@ final class JpegScans {
   private void readFrame(ByteBuffer segment) throws IOException {
     segment.position(6); // JpegFile has read the depth, the sides and the number of components.
     for (int i = 0; i < image.pixelBytes(); i++) {
-      Component component = new Component(segment);
+      Component component = new Component(segment, image.pixelBytes() == 1);
       components.add(component);
       maxAcross = Math.max(maxAcross, component.across);
       maxDown = Math.max(maxDown, component.down);
@@ -141,20 +184,22 @@ final class JpegScans {
       }
     }
     for (Component component : components) {
-      component.columns = reduce(image.width(), BLOCK_SIDE * maxAcross) * component.across;
-      int rows = reduce(image.height(), BLOCK_SIDE * maxDown) * component.down;
-      component.coefficients = new short[keeps ? component.block(rows, 0) : KEPT.length];
+      component.columns = columns() * component.across;
+      int blocks = keeps ? component.columns * component.down : 1;
+      component.coefficients = new short[blocks * BLOCK_SIZE];
     }
   }
 
   /** One pass over the image, with some bits of some coefficients. */
   private final class Scan {
-    private final Bits bits = new Bits(in);
+    private final Bits bits = new Bits(in.duplicate());
+    private final Map<Integer, Bits.Table> ownTables = Map.copyOf(tables);
+    private final int interval = restartInterval;
     private final List<Component> members = new ArrayList<>();
     private final List<Integer> selectors = new ArrayList<>();
     private final int first;
     private final int last;
-    private final boolean refines;
+    private final int earlierShift;
     private final int shift;
     private int[] previousMeans;
     private int emptyBlocks;
@@ -169,34 +214,69 @@ final class JpegScans {
         members.add(components.stream().filter(c -> c.id == id).findFirst().orElseThrow());
         selectors.add(header.get() & 0xff);
       }
-      boolean progressive = image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG;
+
       first = progressive ? header.get() & 0xff : 0;
       last = progressive ? header.get() & 0xff : LAST_POSITION;
       int precision = progressive ? header.get() & 0xff : 0;
-      refines = precision >> 4 != 0;
+      earlierShift = precision >> 4;
       shift = precision & 0xf;
       previousMeans = new int[count];
     }
 
-    void read() throws IOException {
-      if (first > KEPT[KEPT.length - 1] || (first > 0 && refines)) {
-        return;
+    void begin() throws IOException {
+      for (Component member : members) {
+        if (member.steps.length == 0) {
+          member.steps = quantisation[member.quantisation];
+        }
+        if (member.steps == null) {
+          throw new IOException("a table of quantisation is missing");
+        }
       }
+      if (keeps) {
+        requireInOrder();
+        scans.add(this);
+      } else if (first == 0 || (first <= LAST_CHECKED && earlierShift == 0)) {
+        for (int row = 0; row < rows(); row++) {
+          readRow(row);
+        }
+      }
+    }
+
+    /** Each bit of a coefficient comes once, which also bounds the time that all scans take. */
+    private void requireInOrder() throws IOException {
+      boolean valid =
+          (first == 0 ? last == 0 : members.size() == 1 && first <= last && last <= LAST_POSITION)
+              && (earlierShift == 0 || shift == earlierShift - 1);
+      for (Component member : members) {
+        for (int position = first; valid && position <= last; position++) {
+          valid = member.missingBits[position] == (earlierShift == 0 ? -1 : earlierShift);
+          member.missingBits[position] = shift;
+        }
+      }
+      if (!valid) {
+        throw new IOException("its scans are out of order");
+      }
+    }
+
+    void readRow(int unitRow) throws IOException {
       // In a scan of one component, each unit is a single block.
       boolean single = members.size() == 1;
-      Component only = members.get(0);
-      int columns = reduce(image.width() * (single ? only.across : 1), BLOCK_SIDE * maxAcross);
-      int rows = reduce(image.height() * (single ? only.down : 1), BLOCK_SIDE * maxDown);
-      for (int unit = 0; unit < rows * columns; unit++) {
-        if (restartInterval > 0 && unit > 0 && unit % restartInterval == 0) {
-          bits.restart();
-          previousMeans = new int[members.size()];
-          emptyBlocks = 0;
-        }
-        if (single) {
-          readBlock(0, unit / columns, unit % columns);
-        } else {
-          readUnit(unit / columns, unit % columns);
+      int across = single ? members.get(0).across : 1;
+      int down = single ? members.get(0).down : 1;
+      int columns = reduce(image.width() * across, BLOCK_SIDE * maxAcross);
+      int rows = reduce(image.height() * down, BLOCK_SIDE * maxDown);
+      for (int row = unitRow * down; row < Math.min(rows, (unitRow + 1) * down); row++) {
+        for (int column = 0, unit = row * columns; column < columns; column++, unit++) {
+          if (interval > 0 && unit > 0 && unit % interval == 0) {
+            bits.restart();
+            previousMeans = new int[members.size()];
+            emptyBlocks = 0;
+          }
+          if (single) {
+            readBlock(0, row, column);
+          } else {
+            readUnit(row, column);
+          }
         }
       }
     }
@@ -213,8 +293,8 @@ final class JpegScans {
     private void readBlock(int member, int row, int column) throws IOException {
       short[] into = members.get(member).coefficients;
       int at = keeps ? members.get(member).block(row, column) : 0;
-      int[] steps = quantisation[members.get(member).quantisation];
-      if (first == 0 && refines) {
+      int[] steps = members.get(member).steps;
+      if (first == 0 && earlierShift > 0) {
         into[at] = (short) (into[at] | bits.unsigned(1) << shift);
       } else if (first == 0) {
         previousMeans[member] += bits.signed(bits.symbol(table(selectors.get(member) >> 4)));
@@ -222,6 +302,8 @@ final class JpegScans {
         if (last > 0) {
           readWaves(table(AC_TABLES | (selectors.get(member) & 0xf)), steps, into, at);
         }
+      } else if (earlierShift > 0) {
+        refineWaves(into, at);
       } else if (emptyBlocks > 0) {
         emptyBlocks--;
       } else {
@@ -240,16 +322,56 @@ final class JpegScans {
           return;
         }
         position += zeros;
-        int value = checked(bits.signed(size), steps[Math.min(position, LAST_POSITION)]);
-        // The missing bits are taken as the middle of their range.
-        int estimate = (value << shift) + Integer.signum(value) * ((1 << shift) - 1) / 2;
-        for (int i = 1; i < KEPT.length; i++) {
-          if (KEPT[i] == position) {
-            into[at + i] = (short) estimate;
-          }
+        int value = checked(bits.signed(size) << shift, steps[Math.min(position, LAST_POSITION)]);
+        if (keeps && size > 0) {
+          into[at + inBand(position)] = (short) value;
         }
         position++;
       }
+    }
+
+    /** Adds one bit to each known coefficient, and reads those that this bit makes nonzero. */
+    private void refineWaves(short[] into, int at) throws IOException {
+      int position = first;
+      while (emptyBlocks == 0 && position <= last) {
+        int symbol = bits.symbol(table(AC_TABLES | (selectors.get(0) & 0xf)));
+        int zeros = symbol >> 4;
+        if (symbol == ZEROS) {
+          position = refineKnown(into, at, position, zeros) + 1;
+        } else if ((symbol & 0xf) == 0) {
+          emptyBlocks = (1 << zeros) + bits.unsigned(zeros);
+        } else {
+          int value = bits.signed(1) << shift;
+          position = refineKnown(into, at, position, zeros);
+          into[at + inBand(position++)] = (short) value;
+        }
+      }
+      if (emptyBlocks > 0) {
+        refineKnown(into, at, position, BLOCK_SIZE);
+        emptyBlocks--;
+      }
+    }
+
+    /** Passes that many zeros, and returns the position of the next one or the band's end. */
+    private int refineKnown(short[] into, int at, int from, int zeros) throws IOException {
+      int position = from;
+      for (int left = zeros; position <= last; position++) {
+        int known = into[at + position];
+        if (known != 0) {
+          into[at + position] =
+              (short) (known + Integer.signum(known) * (bits.unsigned(1) << shift));
+        } else if (left-- == 0) {
+          break;
+        }
+      }
+      return position;
+    }
+
+    private int inBand(int position) throws IOException {
+      if (position > last) {
+        throw new IOException("a scan has too many coefficients in a block");
+      }
+      return position;
     }
 
     private int checked(int value, int step) throws IOException {
@@ -260,7 +382,7 @@ final class JpegScans {
     }
 
     private Bits.Table table(int id) throws IOException {
-      Bits.Table table = tables.get(id);
+      Bits.Table table = ownTables.get(id);
       if (table == null) {
         throw new IOException("a Huffman table is missing");
       }

@@ -19,6 +19,7 @@ import java.util.Iterator;
 import javax.imageio.ImageIO;
 import javax.imageio.ImageReadParam;
 import javax.imageio.ImageReader;
+import javax.imageio.stream.ImageInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,8 +92,7 @@ final class RasterPixels implements Pixels {
         decoded = new TiffFile(image.file()).decode(region, step);
       } else if (image.coding() == EncodedImage.Coding.GIF) {
         decoded = new GifFile(image.file()).decode(region, step);
-      } else if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
-        decoded = new Decoded(ProgressiveJpeg.decode(image), null);
+
       } else if (image.colours() == Colours.HALF_HEIGHT_YCBCR) {
         decoded = new Decoded(HalfHeightChroma.decode(image, region, step), null);
       } else {
@@ -158,7 +158,10 @@ final class RasterPixels implements Pixels {
       throws IOException, ImageException {
     ImageReader reader = reader(image);
     boolean[] warned = {false};
-    try (var in = new BufferImageInputStream(image.stripped(), beforeRead)) {
+    try (ImageInputStream in =
+        image.isRewritten()
+            ? ProgressiveJpeg.open(image)
+            : new BufferImageInputStream(image.stripped(), beforeRead)) {
       reader.addIIOReadWarningListener((source, text) -> warned[0] = true);
       reader.setInput(in, true, true);
       ImageReadParam sampling = reader.getDefaultReadParam();

@@ -15,13 +15,15 @@ public final class StreamedJpeg {
 
   /** Returns whether the decoder gives each row once, in gray or RGB. That of most cameras does. */
   public static boolean supports(EncodedImage image) {
-    return image.coding() == EncodedImage.Coding.JPEG && !image.staysCoded();
+    return (image.coding() == EncodedImage.Coding.JPEG || image.isRewritten())
+        && !image.staysCoded();
   }
 
   /** Returns the heap that {@link #resize} takes, with the stripped copy of the file. */
   public static long workingBytes(EncodedImage image) {
     return (long) Math.max(image.width(), image.height()) * BYTES_PER_COLUMN
         + Math.min(image.decodedBytes(), RowHandover.RING_BYTES)
+        + (image.isRewritten() ? ProgressiveJpeg.workingBytes(image) : 0)
         + image.file().remaining();
   }
 

@@ -31,32 +31,24 @@ public final class StripPixels implements Pixels {
   public static Pixels of(EncodedImage image, long stripBytes, boolean rgb) throws ImageException {
     int rows = stripRows(image, stripBytes);
     return rows == ImageSize.of(image).height()
-        ? RasterPixels.decode(image, step(image), rgb)
+        ? RasterPixels.decode(image, 1, rgb)
         : new StripPixels(image, rows, rgb);
   }
 
   /** Returns the heap that the result of {@link #of} takes. */
   public static long workingBytes(EncodedImage image, long stripBytes) throws ImageException {
     int absentRows = ImageSize.of(image).height() - stripRows(image, stripBytes);
-    return image.workingBytes(step(image)) - absentRows * rowBytes(image);
+    return image.workingBytes(1) - absentRows * rowBytes(image);
   }
 
-  /**
-   * Returns the factor by which each side shrinks, which depends on the file alone. The decoders of
-   * progressive JPEG and lossless WebP hold all pixels outside the heap, so strips would not bound
-   * them.
-   */
-  private static int step(EncodedImage image) {
-    return image.coding() == EncodedImage.Coding.LOSSLESS_WEBP
-            || image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG
-        ? image.stepWithin(EncodedImage.MAX_WHOLE_BYTES)
-        : 1;
+  /** Returns the memory that the decoder takes outside the heap. */
+  public static long nativeBytes(EncodedImage image, long stripBytes) {
+    return image.nativeBytes(stripRows(image, stripBytes) * rowBytes(image));
   }
 
   private static int stripRows(EncodedImage image, long stripBytes) {
     int height = ImageSize.of(image).height();
     if (image.decodedBytes() <= stripBytes
-        || step(image) > 1
         || (image.coding() == EncodedImage.Coding.LOSSLESS_WEBP
             && !WebpPixels.needsFfmpeg(image))) {
       return height;

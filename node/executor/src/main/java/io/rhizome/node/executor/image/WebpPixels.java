@@ -54,14 +54,17 @@ final class WebpPixels {
     return 256L * EncodedImage.reduce(image.width(), 16) * EncodedImage.reduce(image.height(), 16);
   }
 
-  /** Decodes a region, which shrinks by {@code step}. A small lossless image is decoded whole. */
+  /**
+   * Decodes a region. Only a lossy image shrinks by {@code step}; a small lossless one is decoded
+   * whole.
+   */
   static Raster decode(EncodedImage image, Rectangle region, int step)
       throws IOException, ImageException {
     if (image.coding() == Coding.LOSSY_WEBP) {
       return decodeLossy(image, region, step);
     }
     if (needsFfmpeg(image)) {
-      return decodeLarge(image, region, step);
+      return decodeLarge(image, region);
     }
     return RasterPixels.read(image, image.bounds(), 1, allocationLimit(workingBytes(image)))
         .raster();
@@ -117,23 +120,13 @@ final class WebpPixels {
     };
   }
 
-  private static Raster decodeLarge(EncodedImage image, Rectangle region, int step)
-      throws ImageException {
-    int width = EncodedImage.reduce(region.width, step);
-    int height = EncodedImage.reduce(region.height, step);
+  private static Raster decodeLarge(EncodedImage image, Rectangle region) throws ImageException {
     WritableRaster raster =
-        Raster.createInterleavedRaster(DataBuffer.TYPE_BYTE, width, height, 3, null);
+        Raster.createInterleavedRaster(DataBuffer.TYPE_BYTE, region.width, region.height, 3, null);
     byte[] samples = ((DataBufferByte) raster.getDataBuffer()).getData();
-    // The crop comes last, so that its edges do not change how colours are interpolated.
     String options =
-        "-frames:v 1 -vf scale=%s:%s:flags=area+accurate_rnd+full_chroma_int,format=rgb24,crop=%s:%s:%s:%s -f rawvideo"
-            .formatted(
-                EncodedImage.reduce(image.width(), step),
-                EncodedImage.reduce(image.height(), step),
-                width,
-                height,
-                region.x / step,
-                region.y / step);
+        "-frames:v 1 -vf crop=%s:%s:%s:%s,format=rgb24 -f rawvideo"
+            .formatted(region.width, region.height, region.x, region.y);
     try {
       if (Ffmpeg.INSTALLED.convert(image.stripped(), "-f webp_pipe", options, samples)
           < samples.length) {

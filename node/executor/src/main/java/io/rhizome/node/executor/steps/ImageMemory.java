@@ -46,6 +46,11 @@ public final class ImageMemory {
 
   /** Reserves memory, blocking until it is free. Throws if the amount exceeds the whole budget. */
   Lease reserve(long wanted) throws ImageException {
+    return reserve(wanted, 0);
+  }
+
+  /** Does the same for a decoder that also takes memory outside the heap. */
+  Lease reserve(long wanted, long nativeBytes) throws ImageException {
     if (!allows(wanted)) {
       throw new ImageException(
           ("decoding takes %d bytes of memory at once, this node has %d for it: send fewer or"
@@ -54,7 +59,7 @@ public final class ImageMemory {
     }
     free.acquireUninterruptibly(units(wanted));
     try {
-      Headroom.current().reserve(wanted, 0);
+      Headroom.current().reserve(wanted, nativeBytes);
     } catch (InferenceException e) {
       free.release(units(wanted));
       throw ImageException.of(e);

@@ -198,7 +198,11 @@ public final class Preprocess {
     List<ImageSize> sizes = parsed.stream().map(ImageSize::of).toList();
     ImageSize seen = seen(sizes);
     long stripBytes = stripBytes(parsed, seen, memory);
-    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen, stripBytes));
+    long nativeBytes = 0;
+    for (EncodedImage image : parsed) {
+      nativeBytes = Math.max(nativeBytes, StripPixels.nativeBytes(image, stripBytes));
+    }
+    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen, stripBytes), nativeBytes);
     boolean good = false;
     try {
       ByteBuffer elements = lease.buffer((int) (images.size() * elementBytes(seen)));

@@ -11,6 +11,8 @@ import io.rhizome.node.executor.steps.Letterbox;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
+import java.awt.Rectangle;
+import java.awt.image.Raster;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -102,19 +104,53 @@ class PhotosTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"444", "420", "rgb", "gray"})
-  void aReducedProgressiveJpegHasTheMeansOfThePixels(String variant) throws Exception {
-    EncodedImage image = parse(photo("detail-" + variant + ".jpg"));
-    var whole = RasterPixels.read(image, image.bounds(), 1, () -> {}).raster();
+  @ValueSource(
+      strings = {
+        "detail-444.jpg",
+        "detail-420.jpg",
+        "detail-rgb.jpg",
+        "detail-gray.jpg",
+        "../references/cmyk-progressive.jpg",
+        "../references/turned-7.jpg",
+        "../references/turned-8.jpg"
+      })
+  void aRewrittenProgressiveJpegHasTheSamePixels(String name) throws Exception {
+    EncodedImage image = parse(photo(name));
 
-    var reduced = ProgressiveJpeg.decode(image);
+    EncodedImage rewritten = parse(new ProgressiveJpeg(image).readAllBytes());
 
-    double error = 0;
-    for (int i = 0; i < 50 * 37; i++) {
-      int[] block = whole.getSamples(i % 50 * 4, i / 50 * 4, 4, 4, 0, (int[]) null);
-      error += Math.abs(IntStream.of(block).sum() / 16.0 - reduced.getSample(i % 50, i / 50, 0));
-    }
-    assertThat(error / (50 * 37)).isLessThan(5);
+    assertThat(image.coding()).isEqualTo(EncodedImage.Coding.PROGRESSIVE_JPEG);
+    assertThat(rewritten.coding()).isEqualTo(EncodedImage.Coding.JPEG);
+    assertThat(samplesOf(rewritten, image.bounds())).isEqualTo(samplesOf(image, image.bounds()));
+  }
+
+  @Test
+  void aLargeProgressiveJpegHasThePixelsOfItsSequentialTwin() throws Exception {
+    EncodedImage image = parse(photo("photo-48mp-progressive.jpg"));
+    Rectangle rows = new Rectangle(0, 1_001, 8_064, 20);
+
+    assertThat(samplesOf(image, rows)).isEqualTo(samplesOf(parse(photo("photo-48mp.jpg")), rows));
+    assertThat(StripPixels.nativeBytes(image, 4 << 20)).isZero();
+    assertThat(StreamedJpeg.workingBytes(image)).isLessThan(8 << 20);
+  }
+
+  @Test
+  void refusesALargeProgressiveJpegWithoutItsLastScans() throws Exception {
+    byte[] file = photo("photo-48mp-progressive.jpg");
+    file[new String(file, StandardCharsets.ISO_8859_1).lastIndexOf("\377\332") + 1] = (byte) 0xd9;
+
+    assertThatThrownBy(() -> parse(file)).hasMessageContaining("without its last scans");
+  }
+
+  @Test
+  void countsTheCoefficientsOfASmallProgressiveJpegOutsideTheHeap() throws Exception {
+    assertThat(StripPixels.nativeBytes(parse(photo("detail-444.jpg")), 1 << 10))
+        .isEqualTo(200 * 148 * 3 * Short.BYTES);
+  }
+
+  private static int[] samplesOf(EncodedImage image, Rectangle region) throws Exception {
+    Raster raster = RasterPixels.read(image, region, 1, () -> {}).raster();
+    return raster.getPixels(0, 0, region.width, region.height, (int[]) null);
   }
 
   @ParameterizedTest
@@ -126,8 +162,7 @@ class PhotosTest {
       byte[] file = photo(name);
       file[random.nextInt(i % 2 == 0 ? 40 : 400)] = (byte) random.nextInt();
       try {
-        assertThat(RasterPixels.decode(parse(file), ProgressiveJpeg.STEP, true).width())
-            .isPositive();
+        assertThat(RasterPixels.decode(parse(file), 4, true).width()).isPositive();
       } catch (ImageException e) {
         refused++;
       }
