@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -88,6 +89,26 @@ public final class NameHolders {
                 holder.serving()
                     && !holder.refusesEmbeddings()
                     && weights.equals(holder.origin().weights()));
+  }
+
+  /**
+   * Returns the weights that would have a name in place of these, had their holder claimed it. A
+   * node of release 0.6 claims nothing.
+   *
+   * @param origins those of all holders, this node included
+   */
+  public Optional<Weights> unclaimedInPlaceOf(Weights weights, List<ModelOrigin> origins) {
+    return NameWeights.firstChoiceInPlaceOf(
+            weights,
+            origins.stream()
+                .filter(
+                    each -> NameWeights.kindOf(each.weights()).equals(NameWeights.kindOf(weights)))
+                .toList())
+        .filter(
+            first ->
+                holders.values().stream()
+                    .anyMatch(
+                        holder -> !holder.refuses() && first.equals(holder.origin().weights())));
   }
 
   public boolean isServing(NodeId node) {

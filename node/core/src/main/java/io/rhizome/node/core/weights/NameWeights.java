@@ -122,9 +122,11 @@ public final class NameWeights {
    * weights of the most holders win, then the oldest. Release 0.6 made its embeddings with those.
    */
   static boolean isFirstChoice(@Nullable Weights weights, Collection<ModelOrigin> holders) {
-    if (weights == null) {
-      return true;
-    }
+    return weights == null || firstChoiceInPlaceOf(weights, holders).isEmpty();
+  }
+
+  /** Returns the weights that {@link #isFirstChoice} prefers to these. */
+  static Optional<Weights> firstChoiceInPlaceOf(Weights weights, Collection<ModelOrigin> holders) {
     Map<Weights, List<ModelOrigin>> rivals =
         holders.stream()
             .filter(
@@ -143,8 +145,8 @@ public final class NameWeights {
                             .min()
                             .orElseThrow())
                 .thenComparing(each -> each.getKey().digest()))
-        .filter(best -> best.getKey().conflictsWith(weights))
-        .isEmpty();
+        .map(Map.Entry::getKey)
+        .filter(weights::conflictsWith);
   }
 
   /** The decisions with their steps, as in {@code 1@ollama:a80c4f17acd55265}; may be empty. */

@@ -302,9 +302,14 @@ final class EngineWeights {
 
   /** Returns the name's weights if a model may not answer its chats. */
   Optional<Weights> otherWeights(Own own) {
-    return own.isNamed()
-        ? Optional.empty()
-        : of(own.name()).inPlaceOf(own.model().origin().weights());
+    Weights weights = own.model().origin().weights();
+    if (weights == null || own.isNamed()) {
+      return Optional.empty();
+    }
+    NameWeights kept = of(own.name());
+    return kept.forKindOf(weights).isPresent()
+        ? kept.inPlaceOf(weights)
+        : peers(own.name()).unclaimedInPlaceOf(weights, holders(own.name()).all());
   }
 
   /** Says how a model's vectors differ from its name's; empty if they are not known to. */

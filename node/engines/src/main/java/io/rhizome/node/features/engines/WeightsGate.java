@@ -139,7 +139,11 @@ final class WeightsGate {
                 List<Offer> fit = new ArrayList<>(List.of(offers.get(0)));
                 rest.stream().filter(other -> isBackup(own(other))).forEach(fit::add);
                 weights.onAnswer(own);
-                call.set(send.apply(fit, namingVectors()));
+                boolean unrecorded =
+                    result.vectors() == null
+                        && !result.lasting()
+                        && weights.of(name).vectors().isEmpty();
+                call.set(send.apply(fit, unrecorded ? new HeldAnswer(own, call) : namingVectors()));
               } else {
                 compare(rest, call);
               }
@@ -217,6 +221,68 @@ final class WeightsGate {
             ? EngineFailure.declined("this node", name, objection)
             : new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0))
         .report(reply);
+  }
+
+  /**
+   * The answer to a name's first embedding after a probe that failed for the moment. The engine's
+   * own error passes, but vectors wait for a second probe: the name must keep them before any
+   * client stores them.
+   */
+  private final class HeldAnswer implements EngineListener {
+    private final Own own;
+    private final StreamHandle call;
+    private final EngineListener client = namingVectors();
+
+    /** Completes after the events so far, with whether they were passed on. */
+    private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(true);
+
+    HeldAnswer(Own own, StreamHandle call) {
+      this.own = own;
+      this.call = call;
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      if (status == 200) {
+        passed = weights.probe(own).thenApply(this::passOrRefuse);
+      }
+      pass(() -> client.onHead(status, headers));
+    }
+
+    private boolean passOrRefuse(VectorProbes.Result result) {
+      if (mayEmbed(own, result) && (result.vectors() != null || result.lasting())) {
+        return true;
+      }
+      call.cancel();
+      var unused = refuse();
+      return false;
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      pass(() -> client.onChunk(bytes));
+    }
+
+    @Override
+    public void onCompleted() {
+      pass(client::onCompleted);
+    }
+
+    @Override
+    public void onFailed(EngineFailure failure) {
+      pass(() -> client.onFailed(failure));
+    }
+
+    private void pass(Runnable event) {
+      passed =
+          passed.thenApply(
+              open -> {
+                if (open) {
+                  event.run();
+                }
+                return open;
+              });
+    }
   }
 
   /** Returns the reply, which names the vectors if the engine does not tell its weights. */

@@ -14,6 +14,9 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.PeerRelease;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.EventLoops;
@@ -179,6 +182,46 @@ class EngineWeightsTest {
   }
 
   @Test
+  void aNameKeepsTheVectorsOfAnEmbeddingWhoseFirstProbeFailed() throws Exception {
+    Node node = new Node("a");
+    Engine engine = node.attach(new Engine('1', ACROSS));
+    engine.failingProbes.set(1);
+    assertThat(node.embed()).contains(ACROSS);
+
+    node.pull(engine, '2', UP);
+
+    assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
+  }
+
+  @Test
+  void givesNoVectorsWhileItsProbesFail() throws Exception {
+    Node node = new Node("a");
+    Engine engine = node.attach(new Engine('1', ACROSS));
+    engine.failingProbes.set(2);
+
+    assertThat(node.embed()).startsWith("REFUSED").contains("it answered 503");
+    assertThat(node.embed()).contains(ACROSS);
+  }
+
+  @Test
+  void leavesChatsToTheWeightsThatOnlyRelease06Has() throws Exception {
+    Node old = new Node("old");
+    old.release = PeerRelease.SINCE_0_6;
+    Engine first = old.attach(new Engine('1', ACROSS));
+    Node upgraded = new Node("upgraded");
+    upgraded.attach(new Engine('2', ACROSS));
+    gossip();
+
+    assertThat(upgraded.chat()).startsWith("REFUSED 'm' keeps the weights ollama:1111");
+    assertThat(upgraded.engines.eligibleHolders("m", false)).containsExactly(old.id);
+    assertThat(upgraded.engines.weightsProblems()).hasSize(1);
+
+    old.pull(first, '2', ACROSS);
+    assertThat(upgraded.chat()).isEqualTo("chunk weights 2");
+    assertThat(upgraded.engines.weightsProblems()).isEmpty();
+  }
+
+  @Test
   void anEnginesOwnNameDoesNotLeadFromAnIndexToARenamedModel() throws Exception {
     Node node = new Node("a");
     Engine engine = node.attach(new Engine('1', ACROSS));
@@ -284,8 +327,11 @@ class EngineWeightsTest {
   private void gossip() {
     for (int round = 0; round < 3; round++) {
       for (Node node : nodes) {
-        nodes.forEach(
-            other -> other.decisions.register().all().forEach(node.decisions.register()::merge));
+        for (Node other : nodes) {
+          if (node.release.keepsDecisions() && other.release.keepsDecisions()) {
+            other.decisions.register().all().forEach(node.decisions.register()::merge);
+          }
+        }
         gossipVersion.incrementAndGet();
         node.engines.tick();
       }
@@ -298,6 +344,7 @@ class EngineWeightsTest {
   private final class Engine {
     final ScriptedServer server;
     final AtomicInteger embeddings = new AtomicInteger();
+    final AtomicInteger failingProbes = new AtomicInteger();
     volatile char digit;
     volatile String vector;
     volatile String runner = "";
@@ -315,6 +362,9 @@ class EngineWeightsTest {
 
     private String respond(String request) {
       String path = request.split(" ", 3)[1];
+      if (request.contains(VectorFingerprint.TEXTS.get(0)) && failingProbes.getAndDecrement() > 0) {
+        return answer("503 Service Unavailable", "{}");
+      }
       String body =
           switch (path) {
             case "/v1/models" -> "{'data':[{'id':'m:latest','created':%d}]}".formatted((int) digit);
@@ -340,6 +390,7 @@ class EngineWeightsTest {
     Decisions decisions;
     EngineRegistry engines;
     volatile List<Residency> advertised = List.of();
+    volatile PeerRelease release = PeerRelease.SINCE_0_7;
 
     Node(String name) throws IOException {
       this.name = name;
@@ -383,7 +434,18 @@ class EngineWeightsTest {
         Endpoint at = new Endpoint(node.name, 7700);
         NodeState state =
             new NodeState(at, at, "", new TreeMap<>(Map.of("name", node.name)), node.advertised);
-        members.put(node.id, new Member(node.id, Member.Status.ALIVE, 1, state, 0));
+        members.put(
+            node.id,
+            new Member(
+                node.id,
+                Member.Status.ALIVE,
+                1,
+                state,
+                0,
+                Reachability.DIRECT,
+                null,
+                Relaying.NONE,
+                node.release));
       }
       return new MembershipView(id, gossipVersion.get(), members);
     }

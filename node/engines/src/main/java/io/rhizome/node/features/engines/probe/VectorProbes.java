@@ -34,7 +34,7 @@ public final class VectorProbes {
   public static final long FRESH_NANOS = 10_000_000_000L;
 
   /** The statuses with which engines answer for a model that makes no embeddings. */
-  private static final Set<Integer> NO_EMBEDDINGS = Set.of(200, 400, 404, 405, 501);
+  private static final Set<Integer> NO_EMBEDDINGS = Set.of(200, 400, 404, 405, 413, 422, 501);
 
   private final BiFunction<EngineModel, String, CompletableFuture<EnginePage>> embed;
   private final LongSupplier clock;
