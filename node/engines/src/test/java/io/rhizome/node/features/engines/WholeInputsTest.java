@@ -143,6 +143,13 @@ class WholeInputsTest {
   }
 
   @Test
+  void aShortChatIsReadWholeByAnOllamaWithATinyContext() throws Exception {
+    attach(new SmallOllama(32, 8192));
+
+    chat(CHAT, 60, "").hasRead(60);
+  }
+
+  @Test
   void aContextGrowsOnlyAsFarAsMemoryAndTheModelAllow() throws Exception {
     SmallOllama ollama = attach(new SmallOllama(2048, 3200));
 

@@ -12,8 +12,8 @@ public final class OllamaContexts {
    */
   static final long KEEP_NANOS = 300_000_000_000L;
 
-  /** No usable context is smaller, so a request of so few bytes fits at an unknown Ollama too. */
-  static final int SMALLEST_TOKENS = 256;
+  /** A request of so few bytes needs no check, unless a context is known to be smaller. */
+  static final int SHORT_TOKENS = 256;
 
   /** Contexts are multiples of this. */
   private static final int STEP_TOKENS = 256;
@@ -38,15 +38,15 @@ public final class OllamaContexts {
    *
    * @param bytes the request's size, with the text that the model adds to each prompt
    * @param loadedTokens the context that the model has now, which any client may have chosen; 0 if
-   *     the model is not loaded
+   *     the model is not loaded, so that it may get any context
    */
   synchronized boolean surelyFits(long bytes, int loadedTokens) {
     if (loadedTokens == 0) {
-      return bytes <= SMALLEST_TOKENS;
+      return false;
     }
     boolean known = loadedTokens == defaultTokens || loadedTokens == enlargedTokens;
-    return bytes <= Math.min(SMALLEST_TOKENS, loadedTokens)
-        || (known && 2 * bytes <= defaultTokens);
+    int smallest = observedTokens == 0 ? loadedTokens : Math.min(observedTokens, loadedTokens);
+    return bytes <= Math.min(SHORT_TOKENS, smallest) || (known && 2 * bytes <= defaultTokens);
   }
 
   /**

@@ -29,7 +29,12 @@ public record OllamaModel(
   }
 
   boolean surelyFits(EngineRequest request) {
-    if (!contexts.surelyFits((long) request.body().length + shown.promptBytes(), loadedTokens)) {
+    // A server that tells no context at all only imitates Ollama, and has limits of its own.
+    int tokens =
+        loadedTokens == 0 && shown.trainedTokens() == 0
+            ? OllamaContexts.SHORT_TOKENS
+            : loadedTokens;
+    if (!contexts.surelyFits((long) request.body().length + shown.promptBytes(), tokens)) {
       return false;
     }
     // An image of a few bytes may take a thousand tokens, and a client's own context may be tiny.
