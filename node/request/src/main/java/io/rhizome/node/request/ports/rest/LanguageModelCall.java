@@ -20,6 +20,7 @@ import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.ShowRequest;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.weights.NameWeights;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
@@ -69,6 +70,9 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** The headers that are forwarded between clients and engines, besides four families. */
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
+
+  /** The headers by which an entry node instructs a holder. No client may set them. */
+  private static final Set<String> BETWEEN_NODES = Set.of(EngineRequest.INSIST, NameWeights.HEADER);
 
   private final EngineEndpoint endpoint;
   private final InferEndpoint.Dependencies parts;
@@ -268,7 +272,8 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
         });
   }
 
-  private static Map<String, String> passed(RequestHeaders headers) {
+  /** Returns the headers of a client that go with its request. */
+  static Map<String, String> passed(RequestHeaders headers) {
     Map<String, String> passed = new HashMap<>();
     headers.forEach(
         (name, value) -> {
@@ -276,6 +281,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
             passed.putIfAbsent(name.toString(), value);
           }
         });
+    passed.keySet().removeAll(BETWEEN_NODES);
     return passed;
   }
 
