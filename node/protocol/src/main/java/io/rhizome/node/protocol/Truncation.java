@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.protocol;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequestOrBuilder;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -42,6 +46,9 @@ public final class Truncation {
   /** Proxies refuse an answer whose headers exceed 4 KiB. */
   private static final int MAX_HEADER_CHARS = 1_024;
 
+  /** Holds the names and parameters of a usual response. */
+  private static final int SCAN_BUFFER_BYTES = 512;
+
   private Truncation() {}
 
   /** Permits or forbids cuts for one request, whatever its model permits. */
@@ -76,6 +83,37 @@ public final class Truncation {
   /** Returns the rows that were cut. */
   public static SortedSet<Integer> of(ModelInferResponse response) {
     return parse(markOf(response));
+  }
+
+  /**
+   * Returns whether an encoded response surely lacks the mark. Skips its tensors, and then rewinds
+   * the stream. Returns false for a stream that cannot be rewound.
+   */
+  public static boolean isUnmarked(InputStream response) {
+    if (!response.markSupported()) {
+      return false;
+    }
+    response.mark(Integer.MAX_VALUE);
+    try {
+      try {
+        return !mentionsMark(CodedInputStream.newInstance(response, SCAN_BUFFER_BYTES));
+      } finally {
+        response.reset();
+      }
+    } catch (IOException reportedByTheParser) {
+      return false;
+    }
+  }
+
+  private static boolean mentionsMark(CodedInputStream in) throws IOException {
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) != ModelInferResponse.PARAMETERS_FIELD_NUMBER) {
+        in.skipField(tag);
+      } else if (in.readString().contains(MARK)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Tells a user what a marked row has lost. The row is a text or an image, with these names. */

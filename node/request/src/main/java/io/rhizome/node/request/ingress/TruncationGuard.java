@@ -54,6 +54,10 @@ final class TruncationGuard implements Reply {
 
   @Override
   public void answer(InputStream stream, RequestTiming timing) {
+    if (Truncation.isUnmarked(stream)) {
+      client.answer(stream, timing);
+      return;
+    }
     ModelInferResponse response;
     try (stream) {
       // The answer of this node's own executor is not encoded yet, so nothing is copied.
