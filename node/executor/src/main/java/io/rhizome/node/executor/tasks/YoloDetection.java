@@ -102,7 +102,7 @@ final class YoloDetection implements ModelTask {
         (row, sizes, outputs) -> {
           List<Box> boxes = boxes(outputs.get(0), row);
           synchronized (truncated) {
-            truncated.set(row, boxes.size() > MAX_OBJECTS);
+            truncated.set(row, hasMoreObjects(outputs.get(0).shape(), boxes.size()));
           }
           return answer(sizes.get(0), boxes.subList(0, Math.min(MAX_OBJECTS, boxes.size())), row);
         };
@@ -112,6 +112,12 @@ final class YoloDetection implements ModelTask {
         ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) files.size()), List.of(answers)),
         truncated,
         files.size());
+  }
+
+  /** An export that lists objects itself stops at the same limit, so its full list is cut too. */
+  private static boolean hasMoreObjects(List<Long> shape, int found) {
+    return found > MAX_OBJECTS
+        || (found == MAX_OBJECTS && shape.get(1) == found && shape.get(2) == OBJECT_VALUES);
   }
 
   private String answer(ImageSize size, List<Box> boxes, int row) throws InferenceException {

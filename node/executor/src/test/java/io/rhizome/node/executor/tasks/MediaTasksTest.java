@@ -20,13 +20,17 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests image and audio tasks with fake model outputs. */
 class MediaTasksTest {
@@ -86,6 +90,80 @@ class MediaTasksTest {
         .containsExactly(
             "[{\"label\":\"dog\",\"score\":0.999753,"
                 + "\"box\":{\"xmin\":12,\"ymin\":9,\"xmax\":36,\"ymax\":27}}]");
+  }
+
+  @Test
+  void aDetectorsNaNIsAnErrorAndNoEmptyList() throws Exception {
+    write("config.json", config("DetrForObjectDetection"));
+    write("preprocessor_config.json", PROCESSOR.formatted("{\"height\":4,\"width\":6}"));
+    ModelTask task = load(IMAGES, "logits:FP32[-1,1,3] pred_boxes:FP32[-1,1,4]");
+
+    for (float[] row : new float[][] {{Float.NaN, 0.5f}, {9, Float.NaN}}) {
+      List<Tensor> outputs =
+          List.of(
+              floats("logits", List.of(1L, 1L, 3L), 0, row[0], 0),
+              floats("pred_boxes", List.of(1L, 1L, 4L), row[1], 0.5f, 0.5f, 0.5f));
+      assertThatThrownBy(() -> task.run(List.of(element("image", photo())), tensors -> outputs))
+          .hasMessageStartingWith("row 0: the model computed NaN");
+    }
+  }
+
+  @Test
+  void yolosNaNIsAnErrorInBothFormsOfItsOutput() {
+    assertThatThrownBy(() -> yolo(List.of(1L, 5L, 1L), 8, 8, 4, 4, Float.NaN))
+        .hasMessageStartingWith("row 0: the model computed NaN");
+    assertThatThrownBy(() -> yolo(List.of(1L, 1L, 6L), 0, 0, 4, 4, Float.NaN, 0))
+        .hasMessageStartingWith("row 0: the model computed NaN");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"300,false", "301,true"})
+  void yoloMarksAnImageWithMoreObjectsThanItLists(int count, boolean marked) throws Exception {
+    float[] proposals = new float[5 * count];
+    Arrays.fill(proposals, 1);
+    for (int i = 0; i < count; i++) {
+      proposals[i] = 1 + 2 * (i % 30);
+      proposals[count + i] = 16 + 2 * Math.floorDiv(i, 30);
+    }
+
+    List<Tensor> answer = yolo(List.of(1L, 5L, (long) count), proposals);
+
+    assertThat(ByteStrings.texts(answer.get(0)).get(0).split("cat", -1)).hasSize(1 + 300);
+    assertThat(TruncatedRows.in(answer)).isEqualTo(marked ? List.of(0) : List.of());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"299,false", "300,true"})
+  void yoloMarksAnImageThatFillsTheListOfItsExport(int count, boolean marked) throws Exception {
+    float[] objects = new float[300 * 6];
+    for (int i = 0; i < count; i++) {
+      objects[6 * i + 4] = 1;
+    }
+
+    assertThat(TruncatedRows.in(yolo(List.of(1L, 300L, 6L), objects)))
+        .isEqualTo(marked ? List.of(0) : List.of());
+  }
+
+  @Test
+  void aNaNNamesItsRecording() throws Exception {
+    write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
+    write("preprocessor_config.json", "{}");
+    write("vocab.json", "{\"<pad>\":0,\"A\":1}");
+    ModelTask task =
+        load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,2]");
+    Tensor audio =
+        ByteStrings.tensor("audio", List.of(2L), List.of(wav(16_000, 10), wav(16_000, 20)));
+    ModelCalls model =
+        tensors ->
+            List.of(
+                floats(
+                    "logits",
+                    List.of(1L, 1L, 2L),
+                    0,
+                    tensors.get(0).shape().get(1) == 20 ? Float.NaN : 1));
+
+    assertThatThrownBy(() -> task.run(List.of(audio), model))
+        .hasMessageStartingWith("row 1: the model computed NaN");
   }
 
   @Test
@@ -227,6 +305,25 @@ class MediaTasksTest {
         new Manifest(
             "m", 1, "onnx", described, inputs, out, new TreeMap<>(), List.of(), List.of(), task);
     return TaskType.load(task, manifest, repository, new ImageMemory(64 << 20));
+  }
+
+  /** Returns the answer of a YOLO model with one class and this output. */
+  private static List<Tensor> yolo(List<Long> shape, float... output) throws Exception {
+    TaskFiles files =
+        TaskFiles.none().forOnnx(new TreeMap<>(Map.of("names", "{0: 'cat'}", "imgsz", "[64, 64]")));
+    Manifest manifest =
+        new Manifest(
+            "m",
+            1,
+            "onnx",
+            List.of(new Manifest.File("model.onnx", 1, Digest.of(new byte[32]))),
+            TestRepository.specs("images:FP32[1,3,64,64]"),
+            List.of(new TensorSpec("output0", Datatype.FP32, shape)),
+            new TreeMap<>());
+    return new YoloDetection(files, manifest, new ImageMemory(64 << 20))
+        .run(
+            List.of(element("image", photo())),
+            tensors -> List.of(floats("output0", shape, output)));
   }
 
   private static byte[] photo() throws IOException {
