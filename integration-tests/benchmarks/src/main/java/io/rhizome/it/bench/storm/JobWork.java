@@ -32,7 +32,11 @@ final class JobWork {
   private final Set<String> tookLastJob = ConcurrentHashMap.newKeySet();
   private final AtomicInteger numbers = new AtomicInteger();
 
-  record Job(int number, long submittedMillis) {
+  /** The highest version in any result so far. Its rollout may still be on trial. */
+  private final AtomicInteger latestVersion = new AtomicInteger();
+
+  /** A job. Its version is the only one that may answer, or 0 if its name decides. */
+  record Job(int number, long submittedMillis, int version) {
     String id() {
       return "job-" + number;
     }
@@ -55,10 +59,11 @@ final class JobWork {
     boolean isRight(int item, JsonNode result) {
       return isChat()
           ? result.findPath("content").asText().equals(Answers.chatText(LEAST_TOKENS + item))
-          : Answers.isRightTensor(result, model(), input(item));
+          : Answers.isRightTensor(result, model(), input(item))
+              && (version == 0 || result.path("model_version").asInt() == version);
     }
 
-    private int input(int item) {
+    int input(int item) {
       return Answers.input(number * ITEMS + item);
     }
   }
@@ -98,10 +103,17 @@ final class JobWork {
   }
 
   private NodeCalls.Reply submit(String host) throws IOException, InterruptedException {
-    Job job = new Job(numbers.getAndIncrement(), history.nowMillis());
+    int number = numbers.getAndIncrement();
+    // Every other job of tensors asks for version 2. One for version 1 would outlive its copies.
+    int version = number % 4 == 0 && latestVersion.get() == 2 ? 2 : 0;
+    Job job = new Job(number, history.nowMillis(), version);
     String path =
-        "/v1/jobs?model=%s&id=%s&expires=%ds"
-            .formatted(job.model(), job.id(), retention.toSeconds());
+        "/v1/jobs?model=%s&id=%s&expires=%ds%s"
+            .formatted(
+                job.model(),
+                job.id(),
+                retention.toSeconds(),
+                version == 0 ? "" : "&version=" + version);
     String lines = IntStream.range(0, ITEMS).mapToObj(job::line).collect(Collectors.joining("\n"));
     NodeCalls.Reply reply = mesh.at(host).post(path, lines);
     history.note(job.id() + " at " + host + ": " + (reply.isOk() ? "accepted" : reply.describe()));
@@ -139,9 +151,13 @@ final class JobWork {
       return Optional.of(results.size() + " results for " + ITEMS + " items");
     }
     for (int item = 0; item < ITEMS; item++) {
-      if (!job.isRight(item, NodeCalls.parse(results.get(item)))) {
-        return Optional.of("item " + item + " has " + results.get(item));
+      JsonNode result = NodeCalls.parse(results.get(item));
+      if (!job.isRight(item, result)) {
+        return Optional.of(
+            "item %d has %s, which is wrong or of a version that was not permitted"
+                .formatted(item, results.get(item)));
       }
+      latestVersion.accumulateAndGet(result.path("model_version").asInt(), Math::max);
     }
     return Optional.empty();
   }
