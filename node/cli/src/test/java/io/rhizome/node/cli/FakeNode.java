@@ -148,6 +148,7 @@ public final class FakeNode {
                             access,
                             ModelNames.watching(policy, model -> Holders.NONE),
                             name -> name,
+                            name -> 0,
                             NodeRuntime.system()),
                         () -> FakeNode::soon,
                         ForkJoinPool.commonPool())

@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * @param tenant the owner; empty for none
  * @param model the model's name, or a name that policy declares
- * @param version the model version; 0 for the newest at each run
+ * @param version the model version; 0 for the current one at each run
  * @param priority 0 to {@value #MAX_PRIORITY}; higher priorities run first
  * @param expires the time from the job's end until it and its results are deleted
  */

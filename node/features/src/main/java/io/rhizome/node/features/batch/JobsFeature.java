@@ -13,6 +13,7 @@ import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.mesh.paths.PeerPaths;
 import io.rhizome.node.core.resources.Places;
+import io.rhizome.node.executor.example.VectorProbe;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
@@ -36,10 +37,12 @@ import io.rhizome.node.jobs.site.PlacementConditions;
 import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
 import io.rhizome.node.jobs.site.StartConditions;
+import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -225,10 +228,29 @@ public final class JobsFeature implements Feature {
             node.serving().engineNames(),
             node.serving().engineDetails());
     this.tenantJobs =
-        new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName, node.runtime());
+        new TenantJobs(
+            jobs,
+            node.access(),
+            node.names(),
+            languageModels::meshName,
+            model -> embedderVersion(node.served(), model),
+            node.runtime());
     this.publicService = new JobService(tenantJobs, node.loops()::timers, jobThreads);
     this.storeService = new JobStoreService(jobs, journal, site);
     node.shutdown().add(this::close);
+  }
+
+  /** Returns a name's current version if that is known to be a stored embedder, else 0. Blocks. */
+  private static long embedderVersion(ServedModels served, String name) {
+    Target current = served.names().current(name, 0);
+    if (current.version() == 0 || served.isOfEngine(current.model())) {
+      return 0;
+    }
+    return served
+        .manifestOf(current)
+        .thenApply(manifest -> VectorProbe.embeds(manifest) ? current.version() : 0)
+        .exceptionally(notServed -> 0L)
+        .join();
   }
 
   /** Lets the constructor refer to the field before it is set. */

@@ -31,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
@@ -46,6 +47,7 @@ public final class TenantJobs {
   private final Access access;
   private final ModelNames names;
   private final UnaryOperator<String> meshName;
+  private final ToLongFunction<String> embedderVersion;
   private final JobQuota places;
 
   /** Separate from request memory, so that readers of results may wait but never starve. */
@@ -59,17 +61,21 @@ public final class TenantJobs {
    * @param access authorizes models and counts submissions as requests
    * @param names resolves model aliases
    * @param meshName maps an engine's own name for a model to the mesh name
+   * @param embedderVersion returns the current version of a stored embedder's name, and 0 for any
+   *     other name; may block
    */
   public TenantJobs(
       Jobs jobs,
       Access access,
       ModelNames names,
       UnaryOperator<String> meshName,
+      ToLongFunction<String> embedderVersion,
       NodeRuntime runtime) {
     this.jobs = jobs;
     this.access = access;
     this.names = names;
     this.meshName = meshName;
+    this.embedderVersion = embedderVersion;
     this.runtime = runtime;
     resultMemory =
         new InFlightBytes(Runtime.getRuntime().maxMemory() / HEAP_SHARE_OF_RESULTS, runtime::nanos);
@@ -229,7 +235,7 @@ public final class TenantJobs {
       checkFinishBy(spec);
       return dryRun
           ? new Submission(jobs.dryRun(spec), JobQuota.Slot.NONE, permit)
-          : submit(caller, spec.withId(named(caller, spec.id())), firstItem, permit);
+          : submit(caller, pinned(spec.withId(named(caller, spec.id()))), firstItem, permit);
     } catch (JobException | RuntimeException e) {
       permit.end();
       throw e;
@@ -242,6 +248,26 @@ public final class TenantJobs {
       return asked.withModel(wanted.model(), wanted.version());
     } catch (MalformedException e) {
       throw new JobException(JobException.Code.INVALID, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Gives the job of an embedder the current version, so that no switch mixes its vectors. Other
+   * jobs follow their name, and so outlive an unload of the old version. A repeated submission gets
+   * the version of the first, because the name may have moved.
+   */
+  private JobSpec pinned(JobSpec spec) throws JobException {
+    long version = spec.version() == 0 ? embedderVersion.applyAsLong(spec.model()) : 0;
+    if (version == 0) {
+      return spec;
+    }
+    try {
+      return spec.withModel(spec.model(), jobs.status(spec.id()).job().spec().version());
+    } catch (JobException e) {
+      if (e.code() != JobException.Code.NOT_FOUND && e.code() != JobException.Code.UNAVAILABLE) {
+        throw e;
+      }
+      return spec.withModel(spec.model(), version);
     }
   }
 

@@ -88,6 +88,7 @@ class JobServiceTest {
   private ManagedChannel channel;
   private String acme;
   private volatile boolean busy;
+  private volatile long embedderVersion;
 
   @BeforeEach
   void start() throws Exception {
@@ -110,6 +111,7 @@ class JobServiceTest {
                 access,
                 ModelNames.watching(policy.store(), model -> Holders.NONE),
                 name -> name,
+                name -> name.equals("minilm") ? embedderVersion : 0,
                 NodeRuntime.system()),
             () -> manual,
             task -> {
@@ -172,6 +174,26 @@ class JobServiceTest {
       throw new AssertionError("no answer");
     }
     return answer;
+  }
+
+  @Test
+  void anEmbeddersJobKeepsTheVersionOfItsFirstSubmission() throws Exception {
+    JobSpec vectors = spec("a").toBuilder().setModel("minilm").build();
+    assertThat(submit(acme, vectors.toBuilder().setId("early").build(), 0, 1).getVersion())
+        .as("before the first push")
+        .isZero();
+    embedderVersion = 1;
+    assertThat(submit(acme, vectors, 0, 1).getVersion()).isEqualTo(1);
+
+    embedderVersion = 2;
+
+    assertThat(submit(acme, vectors, 0, 1).getVersion()).isEqualTo(1);
+    assertThat(submit(acme, vectors.toBuilder().setId("b").build(), 0, 1).getVersion())
+        .isEqualTo(2);
+    assertThat(
+            submit(acme, vectors.toBuilder().setId("c").setVersion(1).build(), 0, 1).getVersion())
+        .isEqualTo(1);
+    assertThat(submit(acme, spec("d"), 0, 1).getVersion()).as("no embedder").isZero();
   }
 
   private static JobRequest named(String id) {

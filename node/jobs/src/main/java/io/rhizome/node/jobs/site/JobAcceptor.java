@@ -113,7 +113,9 @@ final class JobAcceptor {
   }
 
   private RepeatedUpload repeatedUpload(JobSpec spec, Job job, int items) throws JobException {
-    if (!job.spec().isSameAs(spec)) {
+    // The first submission of an embedder's job has given it a version.
+    long version = spec.version() == 0 ? job.spec().version() : spec.version();
+    if (!job.spec().isSameAs(spec.withModel(spec.model(), version))) {
       throw new JobException(
           Code.CONFLICT, "id: another job is called " + spec.id() + "; choose another");
     }

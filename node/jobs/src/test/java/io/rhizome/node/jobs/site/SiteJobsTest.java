@@ -291,6 +291,18 @@ final class SiteJobsTest {
         .hasMessageContaining("another job is called night-1");
   }
 
+  @Test
+  void aRepeatedSubmissionNeedNotNameTheVersionThatTheJobGot() throws Exception {
+    JobStore store = new MemoryJobStore("a");
+    TestNode one = node("a", store, SiteJobsTest::echo);
+    JobSpec asked = spec(JobSource.UNKNOWN, JobPlacement.ANY);
+    submit(one, asked.withModel("minilm", 1), 20);
+
+    assertThat(submit(one, asked.withModel("minilm", 0), 20).job().spec().version()).isEqualTo(1);
+    assertThatThrownBy(() -> submit(one, asked.withModel("minilm", 2), 20))
+        .hasMessageContaining("another job is called night-1");
+  }
+
   private static JobSpec spec(JobSource source, JobPlacement placement) {
     return new JobSpec(
         SPEC.id(),

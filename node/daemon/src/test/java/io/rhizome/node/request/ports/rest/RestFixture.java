@@ -236,6 +236,7 @@ final class RestFixture implements AutoCloseable {
             served.names(),
             new LanguageModels(served, access, serving.engineNames(), serving.engineDetails())
                 ::meshName,
+            name -> 0,
             NodeRuntime.system());
     OperatorProofs proofs = new OperatorProofs(SELF, Enrollments.NONE, System::nanoTime);
     try {
