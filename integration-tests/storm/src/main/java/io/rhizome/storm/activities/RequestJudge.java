@@ -20,11 +20,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Judges each request of {@link Serving} when it ends. A node counts as a holder if the model is
  * pinned there, or if it gave answers for a while before the request and has the model loaded after
- * it.
+ * it. Only holders of the version that the name stood for count.
  */
 final class RequestJudge {
   /** The time in which an error that was made at the deadline reaches the client. */
@@ -36,11 +37,13 @@ final class RequestJudge {
   private static final Pattern RELAYED =
       Pattern.compile("a request for model '(.+)' was sent to .+ via (.+)");
 
+  private static final Pattern VERSION = Pattern.compile("model '[^']+' version (\\d{1,9})");
+
   private final Stage stage;
   private final World world;
   private final Map<String, List<LinearModel>> versions;
 
-  /** For each model, the time in which each node is known to hold it. */
+  /** For each version of a model, the time in which each node is known to hold it. */
   private final Map<String, Map<MeshNode, Tenure>> holders = new HashMap<>();
 
   /** The time of each entry's first answer. Until then, a new node may lack policy and peers. */
@@ -88,9 +91,9 @@ final class RequestJudge {
     }
   }
 
-  /** Records a node that must have a model loaded whenever it is up. */
+  /** Records a node that must have version 1 of a model loaded whenever it is up. */
   void addPinnedHolder(String model, MeshNode node) {
-    holdersOf(model).put(node, Tenure.PINNED);
+    holdersOf(model, 1).put(node, Tenure.PINNED);
   }
 
   /** Records an entry that has worked since before the storm. */
@@ -173,7 +176,7 @@ final class RequestJudge {
     }
     for (MeshNode node : stage.mesh().nodes()) {
       if (node.name().equals(request.holder())) {
-        holdersOf(request.model())
+        holdersOf(request.model(), request.version())
             .merge(node, new Tenure(world.now(), world.now()), Tenure::extend);
         if (!reach.wasDirect(request.entry(), node)
             && reach.wasRelayed(request.entry(), node, relay -> true)) {
@@ -195,18 +198,38 @@ final class RequestJudge {
       world.violation("a request fails with a true reason", request + " during " + reach);
       return Optional.empty();
     }
+    int known = versions.getOrDefault(request.model(), List.of()).size();
+    List<Optional<MeshNode>> inReach =
+        possibleVersions(request.answer().text(), known).stream()
+            .map(version -> findHolder(request, version, reach))
+            .toList();
+    if (inReach.stream().allMatch(Optional::isPresent)) {
+      return inReach.get(0).map(node -> node + " during " + reach);
+    }
+    world.reached("a request fails with no holder in reach");
+    return Optional.empty();
+  }
+
+  /** Returns the versions that a failed request may have had: the one in its error, or else all. */
+  static List<Integer> possibleVersions(String error, int known) {
+    Matcher named = VERSION.matcher(error);
+    return known > 1 && named.find()
+        ? List.of(Integer.parseInt(named.group(1)))
+        : IntStream.rangeClosed(1, Math.max(1, known)).boxed().toList();
+  }
+
+  private Optional<MeshNode> findHolder(Inference request, int version, Reach reach) {
     MeshNode entry = request.entry();
     for (MeshNode node : stage.members()) {
-      Tenure tenure = holdersOf(request.model()).get(node);
+      Tenure tenure = holdersOf(request.model(), version).get(node);
       if (tenure != null
           && tenure.covers(request.start())
           && (reach.wasDirect(entry, node)
               || reach.wasRelayed(entry, node, relay -> Zone.allows(request.model(), relay)))
-          && (tenure.equals(Tenure.PINNED) || hasLoaded(node, request.model()))) {
-        return Optional.of(node + " during " + reach);
+          && (tenure.equals(Tenure.PINNED) || hasLoaded(node, request.model(), version))) {
+        return Optional.of(node);
       }
     }
-    world.reached("a request fails with no holder in reach");
     return Optional.empty();
   }
 
@@ -216,12 +239,12 @@ final class RequestJudge {
   }
 
   /** Asks a node itself whether it has a version of a model loaded. */
-  private boolean hasLoaded(MeshNode node, String model) {
-    return LoadedVersions.seenBy(stage, node, model).stream()
-        .anyMatch(copy -> copy.node().equals(node.name()));
+  private boolean hasLoaded(MeshNode node, String model, int version) {
+    return LoadedVersions.seenBy(stage, node, model)
+        .contains(new LoadedVersions.Copy(node.name(), version));
   }
 
-  private Map<MeshNode, Tenure> holdersOf(String model) {
-    return holders.computeIfAbsent(model, any -> new HashMap<>());
+  private Map<MeshNode, Tenure> holdersOf(String model, int version) {
+    return holders.computeIfAbsent(model + ":" + version, any -> new HashMap<>());
   }
 }
