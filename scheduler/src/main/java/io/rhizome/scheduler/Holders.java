@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -19,10 +20,9 @@ import java.util.stream.Stream;
  * shared by all requests until membership or residency changes, so routing cost does not grow with
  * the number of holders.
  *
- * <p><b>Version order.</b> The current version comes first. It is the newest version that has more
- * than half as many serving nodes as any older one, so a single node with a new version does not
- * attract all traffic. Older versions follow, newest first, and then the newer ones. Nodes that see
- * the same holders agree on the order.
+ * <p><b>Version order.</b> The {@linkplain #leadingVersion leading version} comes first. Older
+ * versions follow, newest first, and then the newer ones. Nodes that see the same holders agree on
+ * the order. It chooses a name's version only until the mesh has a decision.
  */
 public final class Holders {
   /** No holders. */
@@ -118,21 +118,27 @@ public final class Holders {
 
   /** Returns the version order, considering only the given versions. */
   private static Comparator<Long> order(SortedMap<Long, List<NodeId>> nodes, Set<Long> versions) {
-    long current = 0;
-    int most = 0;
-    for (long version : new TreeSet<>(versions)) {
-      List<NodeId> holders = nodes.get(version);
-      int count = holders == null ? 0 : holders.size();
-      if (2 * count > most) {
-        current = version;
-      }
-      most = Math.max(most, count);
-    }
-    long answering = current;
+    long leading =
+        leadingVersion(versions, version -> nodes.getOrDefault(version, List.of()).size());
     return (one, other) -> {
-      int byNewer = Boolean.compare(one > answering, other > answering);
+      int byNewer = Boolean.compare(one > leading, other > leading);
       return byNewer != 0 ? byNewer : Long.compare(other, one);
     };
+  }
+
+  /**
+   * Returns the newest version that has more than half as many copies as each older one, which
+   * releases without decisions answer with; 0 if none has a copy.
+   */
+  public static long leadingVersion(Set<Long> versions, LongUnaryOperator copies) {
+    long leading = 0;
+    long most = 0;
+    for (long version : new TreeSet<>(versions)) {
+      long count = copies.applyAsLong(version);
+      leading = 2 * count > most ? version : leading;
+      most = Math.max(most, count);
+    }
+    return leading;
   }
 
   /** True if no node has any version. */
@@ -140,13 +146,13 @@ public final class Holders {
     return byVersion.isEmpty() && cold.isEmpty();
   }
 
-  /** The warm holders of each version, the current version first; random access, ordered by id. */
+  /** The warm holders of each version, the leading version first; random access, ordered by id. */
   public SortedMap<Long, List<NodeId>> byVersion() {
     return byVersion;
   }
 
   /**
-   * The nodes that serve each version, the current version first: those that have it loaded, and
+   * The nodes that serve each version, the leading version first: those that have it loaded, and
    * those that evicted it.
    */
   public SortedMap<Long, List<NodeId>> serving() {

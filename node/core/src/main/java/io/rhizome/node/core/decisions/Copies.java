@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.decisions;
 
+import io.rhizome.scheduler.Holders;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -84,17 +85,8 @@ public record Copies(List<Copy> all) {
     return Math.max(active, has(version, Copy::isServed) ? 1 : 0);
   }
 
-  /**
-   * Returns the version that releases without decisions answer with: the newest that has more than
-   * half as many copies as each older one. It is 0 if none is served.
-   */
+  /** See {@link Holders#leadingVersion}. */
   long leadingVersion() {
-    long leading = 0;
-    long most = 0;
-    for (long version : versions(Copy::isServed)) {
-      leading = 2 * count(version) > most ? version : leading;
-      most = Math.max(most, count(version));
-    }
-    return leading;
+    return Holders.leadingVersion(versions(Copy::isServed), this::count);
   }
 }
