@@ -65,7 +65,7 @@ abstract class RolloutStepCommand implements Callable<Integer> {
   static final class Complete extends RolloutStepCommand {
     @Override
     ResourceDocument edit(RolloutEdits edits, PolicyView view) {
-      return edits.complete();
+      return edits.complete(view.fleet());
     }
   }
 

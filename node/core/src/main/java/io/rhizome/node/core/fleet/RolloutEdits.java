@@ -153,8 +153,15 @@ public final class RolloutEdits {
   }
 
   /** Moves all sites to the new version, without further trials. */
-  public ResourceDocument complete() {
-    return document(requireStored().put("verdict", "complete"));
+  public ResourceDocument complete(List<FleetNode> nodes) {
+    ObjectNode spec = requireStored();
+    long to = spec.path("to").asLong();
+    if (!new FleetModels(nodes).versionsOf(model).contains(to)) {
+      throw new InputException(
+          "no node has version %d of '%s'; push it first, or end the rollout with: rhizome rollout revert %s"
+              .formatted(to, model, model));
+    }
+    return document(spec.put("verdict", "complete"));
   }
 
   /** Returns all sites to the old version. */

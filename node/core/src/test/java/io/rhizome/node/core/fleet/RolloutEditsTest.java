@@ -78,7 +78,8 @@ final class RolloutEditsTest {
   void approvesTheWaveThatWaitsAndGivesVerdicts() {
     assertSpec(
         edits(STORED, "RUNNING", 3).approve(), "from: 1, to: 2, percent: 5, approvedWave: 3");
-    assertThat(edits(STORED, "RUNNING", 0).complete().body()).contains("\"verdict\":\"complete\"");
+    assertThat(edits(STORED, "RUNNING", 0).complete(TestFleet.NODES).body())
+        .contains("\"verdict\":\"complete\"");
     assertThat(edits(STORED, "COMPLETED", 0).revert().body()).contains("\"verdict\":\"revert\"");
   }
 
@@ -87,6 +88,8 @@ final class RolloutEditsTest {
     assertThatThrownBy(() -> edits(STORED, "RUNNING", 0).start(fields, TestFleet.NODES, 0))
         .hasMessageContaining("is running");
     assertThatThrownBy(() -> edits(STORED, "RUNNING", 0).approve()).hasMessageContaining("no wave");
+    assertThatThrownBy(() -> edits("Rollout m from: 1, to: 9", "", 0).complete(TestFleet.NODES))
+        .hasMessageContainingAll("no node has version 9", "push it first");
     assertThatThrownBy(() -> edits("", "", 0).revert()).hasMessageContaining("has no rollout");
     assertThatThrownBy(() -> edits("", "", 0).start(fields, List.of(), 0))
         .hasMessageContaining("no node has a model 'm'");

@@ -79,7 +79,7 @@ public final class RolloutEndpoints {
               edits.start(
                   request.withObjectProperty("spec"), fleet, names.current(model, 0).version());
           case "approve" -> edits.approve();
-          case "complete" -> edits.complete();
+          case "complete" -> edits.complete(fleet);
           case "revert" -> edits.revert();
           default ->
               throw new InputException(
