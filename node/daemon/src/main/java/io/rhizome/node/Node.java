@@ -264,7 +264,7 @@ public final class Node implements AutoCloseable {
     quorum.checkVectors(vectors::checkProposal);
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
-    add(new VersionsFeature(node, placement));
+    add(new VersionsFeature(node, placement, vectors));
     add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
     add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));

@@ -3,13 +3,17 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.UnloadModelRequest;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code rhizome model unload}: stops serving a model on a node. */
 @Command(name = "unload", description = "Stop serving a model on a node; its files stay.")
 final class ModelUnloadCommand extends ModelVersionsCommand {
+  @Mixin VectorsOption vectors = new VectorsOption();
+
   ModelUnloadCommand() {
     super("unloaded %d version(s) of %s on %s");
   }
@@ -22,6 +26,7 @@ final class ModelUnloadCommand extends ModelVersionsCommand {
                 .setName(model)
                 .setVersion(version)
                 .setEverywhere(everywhere)
+                .setReplaceVectors(vectors.replace)
                 .build())
         .getUnloaded();
   }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "start",
     description =
-        "Start a rollout that compares the answers of both versions. Push the new version afterwards. The settings of the model's last rollout stay, unless a flag replaces them.")
+        "Start a rollout that compares the answers of both versions. Push the new version afterwards; only one with other vectors is pushed first, with --replace-vectors. The settings of the model's last rollout stay, unless a flag replaces them.")
 final class RolloutStartCommand extends RolloutStepCommand {
   @Option(names = "--wave", paramLabel = "SITE[,SITE...]", description = WaveText.HELP)
   List<String> waves = List.of();

@@ -30,6 +30,8 @@ public record Decision(Key key, long era, long step, String value) {
 
   /** The subjects of decisions. Files and messages spell them by their names. */
   public enum Kind {
+    /** The latest verdict of a rollout that the name has followed. It is sent before its effect. */
+    VERDICT,
     /** The version that the mesh has switched a name to. */
     VERSION,
     /** The latest push, which may wait for copies. */
@@ -38,6 +40,8 @@ public record Decision(Key key, long era, long step, String value) {
     SITE_VERSION,
     /** The version that a rollout has switched this site to. */
     SITE_ROLLOUT,
+    /** Whether an operator has taken one version out of service. */
+    SERVICE,
     /** The weights of an engine's model. */
     WEIGHTS,
     /** The fingerprint of the vectors of a stored embedder. */
@@ -50,7 +54,7 @@ public record Decision(Key key, long era, long step, String value) {
 
     /** True if the value is a version. Only such entries have eras, and only others aspects. */
     boolean isOfVersion() {
-      return this != WEIGHTS && this != VECTORS;
+      return this == VERSION || this == PUSH || isOfSite();
     }
   }
 

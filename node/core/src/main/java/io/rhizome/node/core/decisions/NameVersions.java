@@ -5,7 +5,6 @@ import io.rhizome.node.core.decisions.Copies.Copy;
 import io.rhizome.node.core.decisions.VersionEntry.Mark;
 import io.rhizome.scheduler.placement.VersionKey;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,10 +16,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides which version the name of each stored model stands for. Only an operator's act moves a
@@ -49,6 +49,8 @@ public final class NameVersions {
   /** The time for which a site that keeps an old version waits for its last holder to restart. */
   static final long RESTART_NANOS = 120_000_000_000L;
 
+  private static final String OUT_OF_SERVICE = "OUT";
+
   private final Register register;
   private final Supplier<Map<String, Copies>> copies;
   private final LongSupplier nanoClock;
@@ -65,6 +67,13 @@ public final class NameVersions {
   /** The versions that this node has stopped serving lately. */
   private final Map<VersionKey, Unload> unloads = new HashMap<>();
 
+  private volatile VectorCheck vectors = (model, one, other) -> false;
+
+  /** Compares two versions of a model by what is known already. Does not block. */
+  public interface VectorCheck {
+    boolean mayDiffer(String model, long one, long other);
+  }
+
   /** The copies that an operator's unload ends. */
   public enum Reach {
     THIS_NODE,
@@ -73,8 +82,20 @@ public final class NameVersions {
     ALL_NODES
   }
 
-  /** The version that requests get, and the versions that the name could have in its place. */
-  private record Answering(long version, boolean withdrawn, Set<Long> inService, Set<Long> held) {}
+  /** The version that requests get, and whether any node, present or not, has another. */
+  private record Answering(long version, boolean hasRivals) {}
+
+  /** The versions that an unload names, and the copies that it leaves. */
+  private record Unloading(Set<Long> versions, Copies left) {
+    boolean takesOut(long version) {
+      return versions.contains(version) && !left.has(version, Copy::isInService);
+    }
+
+    /** Returns the version that takes over; 0 if none is served. */
+    long successor() {
+      return Objects.requireNonNullElse(left.versions(Copy::answers).floor(Long.MAX_VALUE), 0L);
+    }
+  }
 
   /** An unload, and the decision that held at its time. */
   private record Unload(boolean byHand, VersionEntry under, long endNanos) {}
@@ -94,6 +115,17 @@ public final class NameVersions {
   /** Returns a state machine that knows of no copies. */
   public static NameVersions none() {
     return new NameVersions(new Register(List.of(), change -> {}), Map::of, () -> 0);
+  }
+
+  /** Sets the check for moves that follow unloads later, when no command can be refused. */
+  public void checkVectorsBy(VectorCheck check) {
+    vectors = check;
+  }
+
+  /** True if a node, present or not, has another version than the {@link #used} one. */
+  public boolean hasRivals(String model) {
+    Answering known = answering.get(model);
+    return known != null && known.hasRivals();
   }
 
   /** Returns the version for requests that enter here and name none; 0 if there is no decision. */
@@ -154,21 +186,35 @@ public final class NameVersions {
 
   /**
    * Chooses among the versions that a {@code Model} document lists: the name's version, or else the
-   * nearest that is in service, an older one first.
+   * nearest that no operator has taken out of service, an older one first. Copies do not count.
    *
    * @param version that of {@link #used} or {@link #decided}
    */
   public long among(String model, long version, Collection<Long> listed) {
-    Answering known = answering.get(model);
-    if (listed.contains(version) && (known == null || !known.withdrawn())) {
+    if (listed.contains(version)) {
       return version;
     }
     NavigableSet<Long> choices = new TreeSet<>(listed);
-    if (known != null && !Collections.disjoint(choices, known.held())) {
-      choices.retainAll(
-          Collections.disjoint(choices, known.inService()) ? known.held() : known.inService());
+    long newest = latest(model).era();
+    Predicate<Long> unusable = each -> each > newest || isTakenOut(model, each);
+    if (!choices.stream().allMatch(unusable)) {
+      choices.removeIf(unusable);
     }
     return Objects.requireNonNullElse(choices.floor(version), choices.first());
+  }
+
+  private boolean isTakenOut(String model, long version) {
+    Decision last = register.get(Decision.Kind.SERVICE, model + "/" + version);
+    return last != null && last.value().equals(OUT_OF_SERVICE);
+  }
+
+  /** Returns true if this changes the version's state. */
+  private boolean setTakenOut(String model, long version, boolean out) {
+    boolean changes = isTakenOut(model, version) != out;
+    if (changes) {
+      register.decide(Decision.Kind.SERVICE, model + "/" + version, out ? OUT_OF_SERVICE : "IN");
+    }
+    return changes;
   }
 
   /** Returns the version that a rollout last gave all of this site's requests; 0 for none. */
@@ -188,6 +234,7 @@ public final class NameVersions {
   public synchronized void onPushed(String model, long version) {
     Copies held = copiesOf(model);
     adopt(model, held.where(copy -> copy.version() != version));
+    setTakenOut(model, version, false);
     VersionEntry current = entry(Decision.Kind.VERSION, model);
     VersionEntry waiting = waitingPush(model);
     long oldCopies = held.where(Copy::present).count(current.version());
@@ -208,40 +255,70 @@ public final class NameVersions {
     settle(model, copiesOf(model), false);
   }
 
+  /** Like {@link #switchAtOnce}, for a bundle. It may be late, so it never moves a name back. */
+  public synchronized void switchForward(String model, long version) {
+    if (decided(model) != 0 && version >= Math.max(decided(model), waiting(model))) {
+      switchAtOnce(model, version);
+    }
+  }
+
   /** Takes an operator's load. It moves only a name whose version is out of service. */
   public synchronized void onLoaded(String model, long version) {
     Copies held = copiesOf(model);
+    setTakenOut(model, version, false);
     if (isOutOfService(entry(Decision.Kind.VERSION, model), held)) {
       decide(model, version, Mark.PLAIN);
     }
     settle(model, held, false);
   }
 
+  /** Returns the version to which {@link #onUnloading} would move a name; 0 for none. */
+  public synchronized long successor(String model, Set<Long> versions, Reach reach) {
+    Copies held = copiesOf(model);
+    adopt(model, held);
+    Unloading unloading = plan(model, held, versions, reach);
+    return leavesVersion(model, unloading, reach) ? unloading.successor() : 0;
+  }
+
   /**
    * Takes an operator's unload before it runs, so that requests move first.
    *
-   * @param version 0 for all versions
-   * @return true if the name has moved, or a waiting push has ended
+   * @param versions 0 stands for all
+   * @return true if the name has moved, a waiting push has ended, or a version without a present
+   *     holder has left service
    */
-  public synchronized boolean onUnloading(String model, long version, Reach reach) {
+  public synchronized boolean onUnloading(String model, Set<Long> versions, Reach reach) {
     Copies held = copiesOf(model);
-    Predicate<Copy> named = copy -> version == 0 || copy.version() == version;
-    Set<Long> own = held.versions(named.and(Copy::isHere));
+    adopt(model, held);
+    VersionEntry before = latest(model);
+    Unloading unloading = plan(model, held, versions, reach);
+    boolean lacksHolder = false;
+    for (long version : unloading.versions()) {
+      if (version > 0 && version <= before.era() && unloading.takesOut(version)) {
+        lacksHolder |= setTakenOut(model, version, true) && !held.has(version, Copy::present);
+      }
+    }
+    withdraw(model, unloading, reach, unloading.successor());
+    held.versions(Copy::isHere).stream()
+        .filter(unloading.versions()::contains)
+        .forEach(each -> remember(model, each, true));
+    settle(model, held, false);
+    return lacksHolder || !latest(model).equals(before);
+  }
+
+  private Unloading plan(String model, Copies held, Set<Long> versions, Reach reach) {
+    Predicate<Copy> named = copy -> versions.contains(0L) || versions.contains(copy.version());
     Predicate<Copy> ends =
         switch (reach) {
           case THIS_NODE -> Copy::isHere;
           case PRESENT_NODES -> Copy::answers;
           case ALL_NODES -> copy -> true;
         };
-    adopt(model, held);
-    VersionEntry before = latest(model);
-    withdraw(
-        model,
-        held.where(named.and(ends).negate()),
-        reach == Reach.ALL_NODES ? each -> version == 0 || each == version : own::contains);
-    own.forEach(each -> remember(model, each, true));
-    settle(model, held, false);
-    return !latest(model).equals(before);
+    Set<Long> unloaded = held.versions(reach == Reach.ALL_NODES ? named : named.and(Copy::isHere));
+    if (reach == Reach.ALL_NODES) {
+      unloaded.addAll(versions.contains(0L) ? List.of(decided(model), waiting(model)) : versions);
+    }
+    return new Unloading(unloaded, held.where(named.and(ends).negate()));
   }
 
   /** Takes the end of a copy that placement or a rollout no longer needs on this node. */
@@ -252,11 +329,33 @@ public final class NameVersions {
     }
   }
 
-  /** Takes the verdict of a rollout, which must outlast its document. */
-  public synchronized void onVerdict(String model, long winner, long loser) {
+  /**
+   * Takes the verdict of a rollout, which must outlast its document. The mesh follows each verdict
+   * once, so a node that repeats an old one undoes no later act. Repeat the call while the document
+   * exists: a verdict waits until the name and its winner are known.
+   *
+   * @param seconds the Unix time of the document's revision, which orders reused revisions
+   * @param rank grows with each revision, and from a completion to a revert
+   */
+  public synchronized void onVerdict(
+      String model, long winner, long loser, long seconds, long rank) {
+    Decision last = register.get(Decision.Kind.VERDICT, model);
+    Decision verdict =
+        new Decision(
+            new Decision.Key(Decision.Kind.VERDICT, model),
+            0,
+            Math.max(seconds, last == null ? 0 : last.step()),
+            Long.toString(rank));
     long current = decided(model);
+    if (!verdict.isAfter(last)
+        || current == 0
+        || (winner > latest(model).era() && !copiesOf(model).has(winner, copy -> true))) {
+      return;
+    }
+    register.merge(verdict);
+    setTakenOut(model, winner, false);
     long waiting = waiting(model);
-    if (current == loser || (current != 0 && current < winner)) {
+    if (current == loser || current < winner) {
       decide(model, winner, Mark.PLAIN);
     } else if (waiting == loser) {
       decide(model, current, Mark.PLAIN);
@@ -287,8 +386,7 @@ public final class NameVersions {
     if (held.all().isEmpty()) {
       // An engine may have taken the name of a removed model.
       boolean ofEngines = copies.get().containsKey(model);
-      answering.compute(
-          model, (same, old) -> ofEngines ? new Answering(0, false, Set.of(), Set.of()) : null);
+      answering.compute(model, (same, old) -> ofEngines ? new Answering(0, false) : null);
       return;
     }
     if (heard) {
@@ -352,6 +450,10 @@ public final class NameVersions {
         model,
         new VersionEntry(era, 0, waiting, Mark.PLAIN, waiting == 0 ? 0 : held.count(leading)));
     write(Decision.Kind.VERSION, model, new VersionEntry(0, 0, leading, Mark.PLAIN, 0));
+    for (long version : held.versions(copy -> !held.has(copy.version(), Copy::isInService))) {
+      Decision.Key key = new Decision.Key(Decision.Kind.SERVICE, model + "/" + version);
+      register.merge(new Decision(key, 0, 0, OUT_OF_SERVICE));
+    }
   }
 
   /** Nodes that unload a version at the same time each still see the other's copy. */
@@ -364,28 +466,45 @@ public final class NameVersions {
         version ->
             Optional.ofNullable(unloads.get(new VersionKey(model, version)))
                 .filter(unload -> unload.under().equals(current));
-    withdraw(model, held, version -> unloaded.apply(version).filter(Unload::byHand).isPresent());
+    Unloading byHand =
+        new Unloading(
+            Stream.of(current.version(), waiting(model))
+                .filter(version -> unloaded.apply(version).filter(Unload::byHand).isPresent())
+                .collect(Collectors.toSet()),
+            held);
+    long next = byHand.takesOut(current.version()) ? byHand.successor() : 0;
+    boolean spoils = next != 0 && vectors.mayDiffer(model, current.version(), next);
+    withdraw(model, byHand, Reach.THIS_NODE, spoils ? 0 : next);
     if (unloaded.apply(current.version()).isPresent()) {
       lowerOldCopies(model, held.count(current.version()));
     }
   }
 
   /**
-   * Ends the waiting push and moves the name, as far as unloads have left their versions no copy.
+   * An unload of all versions withdraws the name first. Its steps on each node must not move it.
    */
-  private void withdraw(String model, Copies left, LongPredicate unloaded) {
-    LongPredicate isOut =
-        version -> unloaded.test(version) && !left.has(version, Copy::isInService);
+  private boolean leavesVersion(String model, Unloading unloading, Reach reach) {
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
+    return current.version() != 0
+        && unloading.takesOut(current.version())
+        && (current.mark() != Mark.WITHDRAWN || reach == Reach.ALL_NODES);
+  }
+
+  /**
+   * Ends the waiting push and moves the name, as far as unloads have left their versions no copy.
+   *
+   * @param successor 0 if no version may take over
+   */
+  private void withdraw(String model, Unloading unloading, Reach reach, long successor) {
     VersionEntry current = entry(Decision.Kind.VERSION, model);
     long waiting = waiting(model);
-    if (current.version() != 0 && isOut.test(current.version())) {
-      NavigableSet<Long> others = left.versions(Copy::answers);
-      if (!others.isEmpty()) {
-        decide(model, others.last(), Mark.PLAIN);
+    if (leavesVersion(model, unloading, reach)) {
+      if (successor != 0) {
+        decide(model, successor, Mark.PLAIN);
       } else if (current.mark() != Mark.WITHDRAWN) {
         decide(model, current.version(), Mark.WITHDRAWN);
       }
-    } else if (waiting != 0 && isOut.test(waiting)) {
+    } else if (waiting != 0 && unloading.takesOut(waiting)) {
       decide(model, current.version(), current.mark());
     }
   }
@@ -465,11 +584,7 @@ public final class NameVersions {
     unseen.remove(model);
     answering.put(
         model,
-        new Answering(
-            version,
-            entry(Decision.Kind.VERSION, model).mark() == Mark.WITHDRAWN,
-            held.versions(Copy::isInService),
-            held.versions(copy -> true)));
+        new Answering(version, held.all().stream().anyMatch(copy -> copy.version() != version)));
   }
 
   /** True if an operator took the version out of service, or no holder has loaded it again. */

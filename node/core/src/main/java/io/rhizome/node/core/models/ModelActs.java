@@ -2,6 +2,7 @@
 package io.rhizome.node.core.models;
 
 import io.rhizome.node.core.decisions.NameVersions;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Hears of the changes of this node's models that may move a name. */
@@ -15,11 +16,16 @@ public interface ModelActs {
   default void onLoaded(String model, long version) {}
 
   /**
-   * An operator is about to unload a version, or all for 0. Completes once the unload may begin,
-   * with true if requests have left the version.
+   * An operator is about to unload versions; 0 stands for all. Completes once the unload may begin,
+   * with true if requests have left them. Fails if the name would get other vectors.
    */
   default CompletableFuture<Boolean> onUnloading(
-      String model, long version, NameVersions.Reach reach) {
+      String model, Set<Long> versions, NameVersions.Reach reach) {
+    return CompletableFuture.completedFuture(false);
+  }
+
+  /** Like {@link #onUnloading} on all nodes, but the name may get other vectors, and at once. */
+  default CompletableFuture<Boolean> onReplacingVectors(String model, long version) {
     return CompletableFuture.completedFuture(false);
   }
 

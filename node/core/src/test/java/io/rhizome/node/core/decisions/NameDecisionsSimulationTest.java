@@ -53,6 +53,7 @@ class NameDecisionsSimulationTest {
 
     private Optional<VectorFingerprint> vectors = Optional.empty();
     private long newest;
+    private long verdicts;
     int moves;
 
     Run(long seed) {
@@ -163,7 +164,7 @@ class NameDecisionsSimulationTest {
         case 5 -> {
           permit(version);
           machine.set(version, Use.ACTIVE);
-          machine.versions.onVerdict(MODEL, version, 1 + version % newest);
+          machine.versions.onVerdict(MODEL, version, 1 + version % newest, 0, ++verdicts);
         }
         case 6 -> {
           permit(version);

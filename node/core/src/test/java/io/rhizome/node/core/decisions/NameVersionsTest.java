@@ -138,7 +138,7 @@ class NameVersionsTest {
   void aRemovedNameCanBeginAgainAtVersionOne() {
     pushTwoVersions();
     for (Machine machine : mesh.machines) {
-      machine.versions.onUnloading(MODEL, 0, Reach.ALL_NODES);
+      machine.versions.onUnloading(MODEL, Set.of(0L), Reach.ALL_NODES);
       machine.remove();
     }
     mesh.settle();
@@ -237,10 +237,129 @@ class NameVersionsTest {
   void aRevertOutlastsItsRolloutAndAnAliasFollowsIt() {
     pushTwoVersions();
     assertThat(first.versions.among(MODEL, first.used(), List.of(1L, 2L))).isEqualTo(2);
-    first.versions.onVerdict(MODEL, 1, 2);
+    first.versions.onVerdict(MODEL, 1, 2, 100, 1);
 
     assertAllUse(1);
     assertThat(first.versions.among(MODEL, first.used(), List.of(1L, 2L))).isEqualTo(1);
+  }
+
+  @Test
+  void aRepeatedOrOlderVerdictUndoesNoLaterStepBack() {
+    serveOnThreeAndPush();
+    first.versions.onVerdict(MODEL, 2, 1, 100, 8);
+    assertAllUse(2);
+    first.unload(2, Reach.ALL_NODES);
+    assertAllUse(1);
+
+    third.start();
+    third.versions.onVerdict(MODEL, 2, 1, 100, 8);
+    ship.versions.onVerdict(MODEL, 2, 1, 90, 6);
+    assertAllUse(1);
+  }
+
+  @Test
+  void aLaterVerdictCountsEvenIfItsClockOrItsRevisionWentBack() {
+    pushTwoVersions();
+    first.versions.onVerdict(MODEL, 2, 1, 100, 8);
+    first.versions.onVerdict(MODEL, 1, 2, 50, 11);
+    assertAllUse(1);
+
+    third.versions.onVerdict(MODEL, 2, 1, 101, 4);
+    assertAllUse(2);
+  }
+
+  @Test
+  void aVerdictWaitsUntilItsWinnerIsPushed() {
+    first.push(1);
+    second.load(1);
+    mesh.settle();
+    first.versions.onVerdict(MODEL, 2, 1, 100, 8);
+    assertThat(first.versions.decided(MODEL)).isEqualTo(1);
+
+    first.push(2);
+    first.versions.onVerdict(MODEL, 2, 1, 100, 8);
+    assertAllUse(2);
+  }
+
+  private void assertAliasUses(long version) {
+    mesh.settle();
+    assertThat(mesh.running())
+        .extracting(each -> each.versions.among(MODEL, each.used(), List.of(1L, 2L, 9L)))
+        .containsOnly(version);
+  }
+
+  @Test
+  void anAliasBesideTheCurrentVersionFollowsActsAndNoCopies() {
+    pushTwoVersions();
+    third.push(3);
+    assertAliasUses(2);
+    second.set(2, Use.STORED);
+    assertAliasUses(2);
+
+    second.unload(2, Reach.THIS_NODE);
+    assertAliasUses(1);
+    second.load(2);
+    assertAliasUses(2);
+
+    second.remove();
+    assertAliasUses(2);
+    assertThat(first.versions.onUnloading(MODEL, Set.of(2L), Reach.ALL_NODES)).isTrue();
+    assertAliasUses(1);
+  }
+
+  @Test
+  void anAliasFromBeforeDecisionsKeepsTheVersionThatWasServed() {
+    first.set(1, Use.ACTIVE);
+    first.set(2, Use.STORED);
+    first.set(3, Use.ACTIVE);
+
+    assertAliasUses(1);
+  }
+
+  @Test
+  void anUnloadTellsItsSuccessorBeforeItMovesTheName() {
+    pushTwoVersions();
+
+    assertThat(second.versions.successor(MODEL, Set.of(2L), Reach.THIS_NODE)).isEqualTo(1);
+    assertThat(third.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isEqualTo(1);
+    assertThat(first.versions.successor(MODEL, Set.of(1L), Reach.THIS_NODE)).isZero();
+    assertThat(second.versions.successor(MODEL, Set.of(1L, 2L), Reach.PRESENT_NODES)).isZero();
+    assertAllUse(2);
+  }
+
+  @Test
+  void anUnloadOfAllVersionsGivesTheNameToNoneOfThem() {
+    pushTwoVersions();
+
+    second.versions.onUnloading(MODEL, Set.of(0L), Reach.ALL_NODES);
+    second.unload(2, Reach.THIS_NODE);
+
+    assertAllUse(2);
+  }
+
+  @Test
+  void unloadsAtTheSameTimeGiveANameNoOtherVectors() {
+    pushTwoVersions();
+    third.load(2);
+    mesh.settle();
+    mesh.machines.forEach(each -> each.versions.checkVectorsBy((model, one, other) -> true));
+
+    second.unload(2, Reach.THIS_NODE);
+    third.unload(2, Reach.THIS_NODE);
+    second.gossip();
+
+    assertAllUse(2);
+    assertThat(first.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isEqualTo(1);
+  }
+
+  @Test
+  void aBundleSwitchesAtOnceButNeverBack() {
+    serveOnThreeAndPush();
+    first.versions.switchForward(MODEL, 2);
+    assertAllUse(2);
+
+    first.versions.switchForward(MODEL, 1);
+    assertAllUse(2);
   }
 
   @Test

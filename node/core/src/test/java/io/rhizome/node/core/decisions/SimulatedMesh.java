@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -150,7 +151,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
     }
 
     void unload(long version, NameVersions.Reach reach) {
-      versions.onUnloading(MODEL, version, reach);
+      versions.onUnloading(MODEL, Set.of(version), reach);
       release(version);
     }
 

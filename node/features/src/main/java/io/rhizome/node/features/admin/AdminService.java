@@ -331,8 +331,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     ModelResponses.answer(
         isOfOllama(request.getName(), request.getVersion())
             ? ollama.unload(request.getName())
-            : request.getEverywhere()
-                ? named.unloadEverywhere(request.getName(), request.getVersion())
+            : request.getEverywhere() || request.getReplaceVectors()
+                ? named.unloadEverywhere(
+                    request.getName(), request.getVersion(), request.getReplaceVectors())
                 : named.unload(request.getName(), request.getVersion()),
         count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
         observer);

@@ -163,23 +163,27 @@ final class BundleImport implements AutoCloseable {
   /**
    * Stores the items, and then applies the policy, so that placement finds the files here.
    *
-   * @param vectors null if the bundle may give an embedder's name other vectors
+   * @param replace true if the bundle may give an embedder's name other vectors
    */
-  ImportBundleResponse finish(@Nullable VectorsFeature vectors)
+  ImportBundleResponse finish(VectorsFeature vectors, boolean replace)
       throws BundleException, ModelException, IOException {
     reader.finish();
     // The node's policy may have changed while the files arrived.
     OpenedBundle whole = opener.open(start);
-    if (vectors != null) {
-      ItemChoice choice = bundles.choose(whole);
-      List<Item> models = wanted.stream().filter(item -> !item.isRelease()).toList();
-      vectors.checkBundle(
-          models.stream().map(Item::manifest).toList(),
-          models.stream().filter(choice::isUnhindered).map(Item::manifest).toList(),
-          whole.notNewer() == null ? whole.policy().snapshot() : node.policy().snapshot());
-    }
+    ItemChoice choice = bundles.choose(whole);
+    List<Item> models = wanted.stream().filter(item -> !item.isRelease()).toList();
+    List<SignedManifest> switching =
+        models.stream().filter(choice::isUnhindered).map(Item::manifest).toList();
+    vectors.checkBundle(
+        models.stream().map(Item::manifest).toList(),
+        switching,
+        whole.notNewer() == null ? whole.policy().snapshot() : node.policy().snapshot(),
+        replace);
     int lacked = bundles.newRevocations(whole).size();
     intake.keep(() -> bundles.record(whole, wanted, true));
+    if (replace) {
+      vectors.switchAtOnce(switching);
+    }
     try {
       bundles.apply(whole);
     } catch (PolicyException e) {

@@ -143,7 +143,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
         return;
       }
       try {
-        replaceVectors = message.getReplaceVectors();
+        replaceVectors |= message.getReplaceVectors();
         accept(message.getChunk().asReadOnlyByteBuffer());
       } catch (BundleException | ModelException | IOException e) {
         refuse(toStatus(e));
@@ -182,7 +182,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
         if (running == null) {
           throw new BundleException("the call has no bundle; send the bytes of its file");
         }
-        ImportBundleResponse response = running.finish(replaceVectors ? null : vectors);
+        ImportBundleResponse response = running.finish(vectors, replaceVectors);
         end();
         call.onNext(response);
         call.onCompleted();

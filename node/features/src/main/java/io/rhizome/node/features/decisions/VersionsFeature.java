@@ -11,6 +11,7 @@ import io.rhizome.node.core.models.ModelActs;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.store.Digest;
 import java.time.Duration;
 import java.util.HashSet;
@@ -46,6 +47,7 @@ public final class VersionsFeature implements Feature {
 
   private final VersionsContext node;
   private final PlacementFeature placement;
+  private final VectorsFeature vectors;
   private final KnownCopies copies;
   private final NameVersions versions;
   private final RoundDriver driver;
@@ -64,11 +66,13 @@ public final class VersionsFeature implements Feature {
   /** The time since which a site is behind, and the latest attempt to end that. */
   private record Lag(long sinceNanos, long retryNanos, CompletableFuture<?> fetch) {}
 
-  public VersionsFeature(VersionsContext node, PlacementFeature placement) {
+  public VersionsFeature(VersionsContext node, PlacementFeature placement, VectorsFeature vectors) {
+    this.vectors = vectors;
     this.node = node;
     this.placement = placement;
     copies = new KnownCopies(node, placement::hasStandbys);
     versions = new NameVersions(node.decisions().register(), copies, node.runtime()::nanos);
+    versions.checkVectorsBy(vectors::mayDiffer);
     driver = node.shutdown().add(node.runtime().rounds("versions", new Rounds()));
     node.names().decideBy(versions, node.decisions()::heard);
     node.models().setActs(new Acts());
@@ -223,8 +227,23 @@ public final class VersionsFeature implements Feature {
 
     @Override
     public CompletableFuture<Boolean> onUnloading(
-        String model, long version, NameVersions.Reach reach) {
-      boolean moved = versions.onUnloading(model, version, reach);
+        String model, Set<Long> unloaded, NameVersions.Reach reach) {
+      long next = versions.successor(model, unloaded, reach);
+      return (next == 0 ? CompletableFuture.completedFuture(null) : vectors.checkMove(model, next))
+          .thenCompose(passed -> spread(versions.onUnloading(model, unloaded, reach)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> onReplacingVectors(String model, long version) {
+      long next = versions.successor(model, Set.of(version), NameVersions.Reach.ALL_NODES);
+      if (next != 0) {
+        versions.switchAtOnce(model, next);
+      }
+      return spread(
+          versions.onUnloading(model, Set.of(version), NameVersions.Reach.ALL_NODES) || next != 0);
+    }
+
+    private CompletableFuture<Boolean> spread(boolean moved) {
       decisionsChanged.set(true);
       requestStep();
       return moved

@@ -19,11 +19,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,7 +102,7 @@ final class CopyWithdrawal {
     if (!policy.hasStandbys(model) || own.isEmpty()) {
       return models
           .acts()
-          .onUnloading(model, version, NameVersions.Reach.THIS_NODE)
+          .onUnloading(model, Set.of(version), NameVersions.Reach.THIS_NODE)
           .thenCompose(moved -> models.unload(model, version));
     }
     // The unload of a mere standby ends nothing that other nodes serve.
@@ -115,7 +117,8 @@ final class CopyWithdrawal {
         .thenCompose(
             unused -> moveName(model, unused).thenCompose(moved -> tellPeers(model, unused, reach)))
         .thenCompose(
-            ended -> models.acts().onUnloading(model, version, NameVersions.Reach.THIS_NODE))
+            ended ->
+                models.acts().onUnloading(model, Set.of(version), NameVersions.Reach.THIS_NODE))
         .thenComposeAsync(
             moved -> {
               marks.reconcile(models);
@@ -126,16 +129,9 @@ final class CopyWithdrawal {
   }
 
   /** Takes requests off the versions whose copies are about to go from all nodes. */
-  private CompletableFuture<Void> moveName(String model, List<VersionKey> unused) {
-
-    return CompletableFuture.allOf(
-        unused.stream()
-            .map(
-                key ->
-                    models
-                        .acts()
-                        .onUnloading(model, key.version(), NameVersions.Reach.PRESENT_NODES))
-            .toArray(CompletableFuture<?>[]::new));
+  private CompletableFuture<Boolean> moveName(String model, List<VersionKey> unused) {
+    Set<Long> versions = unused.stream().map(VersionKey::version).collect(Collectors.toSet());
+    return models.acts().onUnloading(model, versions, NameVersions.Reach.PRESENT_NODES);
   }
 
   /** Deletes a version, or all for 0, and completes with the number that this node had. */

@@ -64,7 +64,6 @@ final class LiveRollout implements VersionSteering {
   private final NameVersions names;
   private volatile Published published;
   private @Nullable String failure;
-  private boolean wasPublished;
 
   private record Published(RolloutProgress progress, VersionSplit split, RolloutState state) {}
 
@@ -183,19 +182,16 @@ final class LiveRollout implements VersionSteering {
     if (base != published.split().base() || names.rolledOut(id.model()) == 0) {
       names.setRolledOut(id.model(), base);
     }
-    boolean newPhase = !wasPublished || now.phase() != published.progress().phase();
-    wasPublished = true;
     published = new Published(now, rollout.split(), state());
-    if (newPhase) {
-      recordVerdict();
-    }
+    recordVerdict();
   }
 
   /** Gives the model's name to the winner, so that it stays there if the document is deleted. */
   private void recordVerdict() {
     RolloutVersions both = versions();
     if (!both.running()) {
-      names.onVerdict(id.model(), both.stable(), both.other());
+      long rank = 2 * id.revision() + (both.stable() == plan.from() ? 1 : 0);
+      names.onVerdict(id.model(), both.stable(), both.other(), id.stampMillis() / 1_000, rank);
     }
   }
 
@@ -215,7 +211,6 @@ final class LiveRollout implements VersionSteering {
       return models.fetchAhead(model, operation.version(), progress -> {});
     }
     if (operation.kind() == Operation.Kind.UNLOAD) {
-      recordVerdict();
       return models.unload(model, operation.version());
     }
     return hasPinnedCopy(models)

@@ -54,14 +54,28 @@ final class Fingerprints {
   /** Returns the vectors of a version. One that no node has gives none. */
   Vectors of(String model, long version) {
     String label = model + ":" + version;
-    Optional<Digest> id =
-        new VersionManifests(copiesOf(model).stream()).manifest(model, version).map(Digest::parse);
+    Optional<Digest> id = idOf(model, version);
     if (id.isEmpty()) {
       return Vectors.none(label);
     }
     return recorded(model, id.get())
         .map(known -> Vectors.of(label, known))
         .orElseGet(() -> find(model, version, label));
+  }
+
+  /** Returns the vectors of a version as far as they are recorded. Does not block. */
+  Vectors known(String model, long version) {
+    String label = model + ":" + version;
+    return idOf(model, version)
+        .flatMap(id -> recorded(model, id))
+        .map(known -> Vectors.of(label, known))
+        .orElse(new Vectors(label, null, null, "no node has run it yet"));
+  }
+
+  private Optional<Digest> idOf(String model, long version) {
+    return new VersionManifests(copiesOf(model).stream())
+        .manifest(model, version)
+        .map(Digest::parse);
   }
 
   private Vectors find(String model, long version, String label) {

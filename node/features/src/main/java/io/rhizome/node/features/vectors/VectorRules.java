@@ -69,6 +69,13 @@ record VectorRules(Mesh mesh) {
     }
   }
 
+  /** Checks that an arriving version fits those beside which a stored document lets it answer. */
+  void checkArrival(VersionChoice stored, String model, long version) throws ModelException {
+    if (stored.model().equals(model) && stored.versions().contains(version)) {
+      check(stored, true);
+    }
+  }
+
   /** Checks that a name may move to a version. */
   void checkMove(String name, String model, long version) throws ModelException {
     Optional<Target> now = mesh.current(name);

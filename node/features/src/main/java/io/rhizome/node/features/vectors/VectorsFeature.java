@@ -32,14 +32,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the {@link VectorRules} to pushes, changes of policy and bundles. Futures fail with a
- * {@link ModelException}. Thread-safe.
+ * Applies the {@link VectorRules} to pushes, unloads, changes of policy and bundles. Futures fail
+ * with a {@link ModelException}. Thread-safe.
  */
 public final class VectorsFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(VectorsFeature.class);
 
-  /** A command waits only so long for its proposal. The comparison goes on, and is recorded. */
-  private static final Duration PROPOSAL_LIMIT = Duration.ofSeconds(30);
+  /** A command waits only so long for its check. The comparison goes on, and is recorded. */
+  private static final Duration CHECK_LIMIT = Duration.ofSeconds(30);
 
   private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(10);
 
@@ -139,19 +139,36 @@ public final class VectorsFeature implements Feature {
         || !isOfOperator(proposal)) {
       return CompletableFuture.completedFuture(null);
     }
+    return checkInTime(rules -> checkDocuments(rules, proposal.changes(), replace));
+  }
+
+  /** Checks that an unload may give a model's name to another version. Does not block. */
+  public CompletableFuture<Void> checkMove(String model, long version) {
+    return checkInTime(rules -> rules.checkMove(model, model, version));
+  }
+
+  /** Compares two versions by their recorded fingerprints alone. Does not block. */
+  public boolean mayDiffer(String model, long one, long other) {
+    return fingerprints.known(model, one).objectionTo(fingerprints.known(model, other)).isPresent();
+  }
+
+  private interface Check {
+    void run(VectorRules rules) throws ModelException;
+  }
+
+  private CompletableFuture<Void> checkInTime(Check check) {
     CompletableFuture<Void> checked =
         CompletableFuture.runAsync(
             () -> {
               try {
-                checkDocuments(
-                    new VectorRules(new KnownVersions(List.of())), proposal.changes(), replace);
+                check.run(new VectorRules(new KnownVersions(List.of())));
               } catch (ModelException e) {
                 throw new CompletionException(e);
               }
             },
             threads);
     return node.runtime()
-        .orTimeout(checked, PROPOSAL_LIMIT)
+        .orTimeout(checked, CHECK_LIMIT)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -185,14 +202,19 @@ public final class VectorsFeature implements Feature {
    * @param arriving its models, whose files are in the store
    * @param switching those of them to which their names will move without a document
    * @param next the policy that this node will have
+   * @param replace true if names may get other vectors. They may still not mix them.
    */
   public void checkBundle(
-      List<SignedManifest> arriving, List<SignedManifest> switching, PolicySnapshot next)
+      List<SignedManifest> arriving,
+      List<SignedManifest> switching,
+      PolicySnapshot next,
+      boolean replace)
       throws ModelException {
     VectorRules rules = new VectorRules(new KnownVersions(arriving));
     for (SignedManifest model : switching) {
       Manifest manifest = model.manifest();
-      if (VectorProbe.embeds(manifest)
+      if (!replace
+          && VectorProbe.embeds(manifest)
           && rules
               .mesh()
               .current(manifest.name())
@@ -209,13 +231,31 @@ public final class VectorsFeature implements Feature {
             .map(Resource::body)
             .equals(Optional.of(document.body()))) {
           changes.add(Change.put(document.key(), document.body(), Change.ANY));
+        } else {
+          for (SignedManifest model : arriving) {
+            rules.checkArrival(
+                VersionChoice.of(document.key(), document.body()),
+                model.manifest().name(),
+                model.manifest().version());
+          }
         }
       }
       own.list(kind).values().stream()
           .filter(document -> next.get(kind, document.key().name()).isEmpty())
           .forEach(document -> changes.add(Change.delete(document.key(), Change.ANY)));
     }
-    checkDocuments(rules, changes, false);
+    checkDocuments(rules, changes, replace);
+  }
+
+  /** Moves all requests to the embedders of a kept bundle. Blocks. */
+  public void switchAtOnce(List<SignedManifest> switching) {
+    for (SignedManifest model : switching) {
+      Manifest manifest = model.manifest();
+      if (VectorProbe.embeds(manifest)) {
+        node.served().names().versions().switchForward(manifest.name(), manifest.version());
+      }
+    }
+    node.decisions().saved().join();
   }
 
   private void checkDocuments(VectorRules rules, List<Change> changes, boolean replace)

@@ -96,6 +96,17 @@ class VectorRulesTest implements VectorRules.Mesh {
   }
 
   @Test
+  void anArrivingVersionMustFitAStoredSplit() {
+    VersionChoice stored =
+        VersionChoice.of(new ResourceKey("Rollout", "docs"), "{\"from\":1,\"to\":3}");
+    VectorRules rules = new VectorRules(this);
+
+    assertThatThrownBy(() -> rules.checkArrival(stored, "docs", 3))
+        .hasMessageContaining("Rollout/docs would mix them");
+    assertThatCode(() -> rules.checkArrival(stored, "docs", 2)).doesNotThrowAnyException();
+  }
+
+  @Test
   void aVersionThatIsMissingOrGivesNoVectorsSpoilsNoIndex() {
     versions.put(4L, Vectors.none("docs:4"));
 

@@ -13,6 +13,7 @@ import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.store.SignedManifest;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BinaryOperator;
@@ -70,11 +71,17 @@ public final class NamedModels {
 
   /**
    * Like {@link #unload}, for a command that goes to all nodes. Absent copies then do not count.
+   *
+   * @param replaceVectors true if the name may move to a version with other vectors
    */
-  public CompletableFuture<Integer> unloadEverywhere(String name, long version) {
+  public CompletableFuture<Integer> unloadEverywhere(
+      String name, long version, boolean replaceVectors) {
     return onEach(
             names.operands(name, version),
-            (model, one) -> models.acts().onUnloading(model, one, NameVersions.Reach.ALL_NODES),
+            (model, one) ->
+                replaceVectors
+                    ? models.acts().onReplacingVectors(model, one)
+                    : models.acts().onUnloading(model, Set.of(one), NameVersions.Reach.ALL_NODES),
             Boolean::logicalOr)
         .thenCompose(
             moved ->

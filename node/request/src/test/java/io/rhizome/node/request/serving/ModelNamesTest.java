@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.decisions.Copies;
 import io.rhizome.node.core.decisions.NameVersions;
+import io.rhizome.node.core.decisions.Register;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyStore;
@@ -137,6 +139,20 @@ final class ModelNamesTest {
     assertThat(versions("digits")).containsOnly(2L);
     assertThat(versions("prod")).containsOnly(2L);
     assertThat(names.described("digits", 0)).isEqualTo(new Target("digits", 2));
+  }
+
+  @Test
+  void aNameKeepsItsVersionWhileOnlyAnAbsentNodeHasAnOldOne() {
+    Copies away =
+        new Copies(
+            List.of(new Copies.Copy(1, Copies.Use.ACTIVE, Copies.Where.OWN_SITE, false, false)));
+    NameVersions versions =
+        new NameVersions(
+            new Register(List.of(), change -> {}), () -> Map.of("digits", away), () -> 0);
+    names.decideBy(versions, () -> CompletableFuture.completedFuture(null));
+    versions.switchAtOnce("digits", 2);
+
+    assertThat(versions("digits")).containsOnly(2L);
   }
 
   @Test

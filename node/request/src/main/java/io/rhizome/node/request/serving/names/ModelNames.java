@@ -65,7 +65,8 @@ public final class ModelNames {
    * A resolved model and version.
    *
    * @param model the model's own name
-   * @param version 0 if the name has no versions, or no holder is known
+   * @param version 0 if the name has no versions, or no node is known to have another, and none is
+   *     in reach
    * @param alias the requested name if it differs from {@code model}, else empty
    */
   public record Target(String model, long version, String alias) {
@@ -243,7 +244,8 @@ public final class ModelNames {
   /** Copies choose only for a model that no node of this release serves yet. */
   private long defaultVersion(String model) {
     Holders held = holders.apply(model);
-    if (held.isEmpty()) {
+    // Without a holder, the version still keeps out an old one that returns before the dispatch.
+    if (held.isEmpty() && !decisions.hasRivals(model)) {
       return 0;
     }
     long decided = decisions.used(model);
