@@ -117,7 +117,7 @@ public final class NameVersions {
     return new NameVersions(new Register(List.of(), change -> {}), Map::of, () -> 0);
   }
 
-  /** Sets the check for moves that follow unloads later, when no command can be refused. */
+  /** Sets the check for moves after a load or an unload, which can no longer be refused. */
   public void checkVectorsBy(VectorCheck check) {
     vectors = check;
   }
@@ -262,14 +262,26 @@ public final class NameVersions {
     }
   }
 
-  /** Takes an operator's load. It moves only a name whose version is out of service. */
-  public synchronized void onLoaded(String model, long version) {
+  /**
+   * Takes an operator's load. It moves only a name whose version is out of service.
+   *
+   * @return false if the name stays only because this version may give other vectors
+   */
+  public synchronized boolean onLoaded(String model, long version) {
     Copies held = copiesOf(model);
+    VersionEntry current = entry(Decision.Kind.VERSION, model);
     setTakenOut(model, version, false);
-    if (isOutOfService(entry(Decision.Kind.VERSION, model), held)) {
+    boolean vacant = isOutOfService(current, held);
+    boolean spoils =
+        vacant
+            && version != current.version()
+            && !isLost(current, held)
+            && vectors.mayDiffer(model, current.version(), version);
+    if (vacant && !spoils) {
       decide(model, version, Mark.PLAIN);
     }
     settle(model, held, false);
+    return !spoils;
   }
 
   /** Returns the version to which {@link #onUnloading} would move a name; 0 for none. */

@@ -12,7 +12,10 @@ public interface ModelActs {
   /** A push or a bundle has brought a version, which is served now. May block on the disk. */
   default void onPushed(String model, long version) {}
 
-  /** An operator has loaded a version. May block on the disk. */
+  /**
+   * An operator has loaded a version. May block on the disk. Throws if the name needs a version,
+   * and this one gives other vectors.
+   */
   default void onLoaded(String model, long version) {}
 
   /**

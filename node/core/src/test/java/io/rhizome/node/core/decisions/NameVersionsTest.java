@@ -353,6 +353,22 @@ class NameVersionsTest {
   }
 
   @Test
+  void aLoadGivesAWithdrawnNameNoOtherVectors() {
+    pushTwoVersions();
+    first.unload(1, Reach.THIS_NODE);
+    mesh.settle();
+    second.unload(2, Reach.THIS_NODE);
+    mesh.settle();
+    first.versions.checkVectorsBy((model, one, other) -> true);
+
+    first.set(1, Use.ACTIVE);
+    assertThat(first.versions.onLoaded(MODEL, 1)).isFalse();
+
+    assertAllUse(2);
+    assertThat(first.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isEqualTo(1);
+  }
+
+  @Test
   void aBundleSwitchesAtOnceButNeverBack() {
     serveOnThreeAndPush();
     first.versions.switchForward(MODEL, 2);

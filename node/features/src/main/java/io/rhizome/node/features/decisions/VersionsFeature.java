@@ -9,6 +9,7 @@ import io.rhizome.node.core.decisions.Copies;
 import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.ModelActs;
 import io.rhizome.node.core.models.Models;
+import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.features.vectors.VectorsFeature;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -221,8 +223,15 @@ public final class VersionsFeature implements Feature {
 
     @Override
     public void onLoaded(String model, long version) {
-      versions.onLoaded(model, version);
+      boolean fits = versions.onLoaded(model, version);
       node.decisions().saved().join();
+      if (!fits) {
+        throw new CompletionException(
+            new ModelException(
+                ModelException.Code.CONFLICT,
+                "%1$s:%2$d is loaded, but does not get the name: it may give other vectors than %1$s:%3$d, which would spoil a search index. Ask for '%1$s:%2$d'; or run `rhizome model unload %1$s --version %3$d --replace-vectors`, and build the index again"
+                    .formatted(model, version, versions.decided(model))));
+      }
     }
 
     @Override
