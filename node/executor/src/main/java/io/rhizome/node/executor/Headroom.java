@@ -41,6 +41,9 @@ public final class Headroom {
     /** Measures the bytes that may still be taken, and prepares the heap for this many more. */
     long freeBytes(long comingHeapBytes);
 
+    /** Measures the bytes that would be free too if no other program had memory. */
+    long otherProgramsBytes();
+
     /** Returns the bytes that the heap can still take. Garbage counts as used. Must be cheap. */
     long freeHeapBytes();
 
@@ -57,7 +60,8 @@ public final class Headroom {
   /**
    * The reason for a refusal.
    *
-   * @param lasting true if no other request has memory, so that waiting does not help
+   * @param lasting true if no other request has memory, and that of other programs would not
+   *     suffice
    */
   public record Shortage(long neededBytes, long leftBytes, boolean ofHeap, boolean lasting) {
     /** Returns the error message for the client. */
@@ -71,7 +75,7 @@ public final class Headroom {
                   Math.max(0, leftBytes >> 20))
           + (lasting
               ? ", so it cannot fit even alone; send less at once, " + remedy
-              : " beside other requests; try again later");
+              : " beside other requests or programs; try again later");
     }
   }
 
@@ -222,7 +226,8 @@ public final class Headroom {
       long left = measuredBytes - untakenBytes();
       creditBytes = left / 2;
       if (needed > left) {
-        return new Shortage(needed, left, false, alone);
+        return new Shortage(
+            needed, left, false, alone && needed - left > gauge().otherProgramsBytes());
       }
     }
     long heapLeft = gauge().freeHeapBytes() - comingHeap;

@@ -6,6 +6,7 @@ public final class FakeGauge implements Headroom.Gauge {
   public long freeMib = 100;
   long freeHeapMib = 1_000;
   long garbageMib;
+  long otherProgramsMib;
   boolean oneRequest = true;
   long nowNanos;
   int measurements;
@@ -15,6 +16,11 @@ public final class FakeGauge implements Headroom.Gauge {
   public long freeBytes(long comingHeapBytes) {
     measurements++;
     return (freeMib - garbageMib) << 20;
+  }
+
+  @Override
+  public long otherProgramsBytes() {
+    return otherProgramsMib << 20;
   }
 
   @Override

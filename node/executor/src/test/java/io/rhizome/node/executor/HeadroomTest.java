@@ -102,4 +102,14 @@ class HeadroomTest {
 
     assertThat(second.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isEqualTo("granted");
   }
+
+  @Test
+  void aShortageThatAnotherProgramCausesIsNotFinal() {
+    gauge.otherProgramsMib = 400;
+
+    assertThat(reserve(0, 500)).startsWith("OVERLOADED");
+    assertThat(refusal(400, 0).lasting()).isFalse();
+    assertThat(reserve(0, 501)).startsWith("INVALID_ARGUMENT");
+    assertThat(refusal(401, 0).lasting()).isTrue();
+  }
 }

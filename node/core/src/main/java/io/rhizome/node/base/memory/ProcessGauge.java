@@ -44,6 +44,11 @@ final class ProcessGauge implements Headroom.Gauge {
     return fitHeap(comingHeapBytes) - java.freeMemory();
   }
 
+  @Override
+  public long otherProgramsBytes() {
+    return system.otherProgramsBytes();
+  }
+
   /** Fits the heap to the free memory, which small requests and other programs change too. */
   void review() {
     heap.shrinkIfOversized(fitHeap(0), java.freeMemory());

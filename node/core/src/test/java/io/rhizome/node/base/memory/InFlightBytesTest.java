@@ -65,6 +65,11 @@ class InFlightBytesTest {
     }
 
     @Override
+    public long otherProgramsBytes() {
+      return 0;
+    }
+
+    @Override
     public long freeHeapBytes() {
       return Long.MAX_VALUE;
     }

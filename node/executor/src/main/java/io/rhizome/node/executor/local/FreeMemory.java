@@ -114,6 +114,12 @@ public final class FreeMemory {
     return value(lines(proc.resolve("self/status")), "RssAnon:").orElse(0) << 10;
   }
 
+  /** Returns the bytes that are neither available nor this process's, or 0 if unknown. */
+  public long otherProgramsBytes() {
+    long total = totalBytes();
+    return total == UNLIMITED ? 0 : Math.max(0, total - bytes() - usedBytes());
+  }
+
   /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
   public long bytes() {
     return least("MemAvailable:", true);
