@@ -33,6 +33,14 @@ public interface LoadedModel extends AutoCloseable {
     return Tensors.shape(input, batch, size);
   }
 
+  /**
+   * Returns the most bytes that the layers take for each pixel of the model's only input, an image
+   * of at most four channels. Infinite if that is unknown.
+   */
+  default double layerBytesPerPixel() {
+    return Double.POSITIVE_INFINITY;
+  }
+
   /** Returns whether the first calls at each batch size are slow and need a warm-up. */
   default boolean needsWarmUp() {
     return false;

@@ -126,10 +126,12 @@ public final class OnnxBackend implements Backend {
         Map<String, NodeInfo> inputs = session.getInputInfo();
         requireDeclared("input", manifest.inputs(), inputs);
         requireDeclared("output", manifest.outputs(), session.getOutputInfo());
+        double layerBytes = OnnxLayers.bytesPerPixel(manifest.inputs(), file);
         good = true;
         OnnxThreads pool =
             api == null ? null : new OnnxThreads(api, session, threadsPerCall, unclaimedCores);
-        return new OnnxModel(started, session, pool, inputs, manifest, device, provider);
+        return new OnnxModel(
+            started, session, pool, inputs, manifest, device, provider, layerBytes);
       } finally {
         if (!good) {
           session.close();

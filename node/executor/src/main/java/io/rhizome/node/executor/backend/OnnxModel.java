@@ -41,6 +41,7 @@ final class OnnxModel implements LoadedModel {
   private final OrtSession session;
   private final @Nullable OnnxThreads threads;
   private final Device device;
+  private final double layerBytesPerPixel;
   private final ExecutionProvider provider;
   private final ArenaShrinking shrinking = new ArenaShrinking();
   private final Map<String, NodeInfo> inputs;
@@ -59,7 +60,9 @@ final class OnnxModel implements LoadedModel {
       Map<String, NodeInfo> inputs,
       Manifest manifest,
       Device device,
-      ExecutionProvider provider) {
+      ExecutionProvider provider,
+      double layerBytesPerPixel) {
+    this.layerBytesPerPixel = layerBytesPerPixel;
     this.provider = provider;
     this.device = device;
     this.environment = environment;
@@ -69,6 +72,11 @@ final class OnnxModel implements LoadedModel {
     for (TensorSpec output : manifest.outputs()) {
       outputs.add(output.name());
     }
+  }
+
+  @Override
+  public double layerBytesPerPixel() {
+    return layerBytesPerPixel;
   }
 
   @Override

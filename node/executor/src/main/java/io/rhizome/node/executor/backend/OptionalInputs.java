@@ -188,7 +188,7 @@ public final class OptionalInputs {
   }
 
   /** Returns the values of repeated fields, packed or not. */
-  private static List<Long> varints(List<Field> fields, Set<Integer> numbers) {
+  static List<Long> varints(List<Field> fields, Set<Integer> numbers) {
     List<Long> values = new ArrayList<>();
     for (Field field : fields) {
       if (numbers.contains(field.number())) {

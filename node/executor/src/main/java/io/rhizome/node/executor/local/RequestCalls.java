@@ -138,7 +138,10 @@ final class RequestCalls implements ModelCalls {
 
   private long estimate(List<Tensor> inputs, long attentionBytes) {
     return WorkingMemory.estimate(
-        inputs, attentionBytes, FreeMemory.fileBytes(resident.manifest()));
+        inputs,
+        attentionBytes,
+        FreeMemory.fileBytes(resident.manifest()),
+        resident.model().layerBytesPerPixel());
   }
 
   /** Runs a trial in the largest calls that memory allows, as if the rows were independent. */

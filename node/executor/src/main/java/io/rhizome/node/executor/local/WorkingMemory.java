@@ -38,6 +38,10 @@ final class WorkingMemory {
   private static final int OTHER_FACTOR = 3;
 
   private static final int IMAGE_RANK = 4;
+  private static final int MAX_CHANNELS = 4;
+
+  /** Strides do not shrink a shorter side in proportion, and padding counts for more. */
+  private static final int MIN_SIDE_PIXELS = 256;
 
   /** A smaller model has no layers that widen its input. */
   private static final long MIN_LAYERED_BYTES = 4 << 10;
@@ -73,8 +77,10 @@ final class WorkingMemory {
    *
    * @param attentionBytes the memory of attention if the model's task knows it, else 0
    * @param modelBytes the size of the model's files
+   * @param layerBytesPerPixel the model's own bound for an image; infinite if it has none
    */
-  static long estimate(List<Tensor> inputs, long attentionBytes, long modelBytes) {
+  static long estimate(
+      List<Tensor> inputs, long attentionBytes, long modelBytes, double layerBytesPerPixel) {
     if (modelBytes < MIN_LAYERED_BYTES) {
       return attentionBytes
           + OTHER_FACTOR * inputs.stream().mapToLong(input -> input.data().remaining()).sum();
@@ -95,12 +101,20 @@ final class WorkingMemory {
         // The channels come first or last, and are fewer than the pixels of a side.
         long channels = Math.max(1, Math.min(shape.get(1), shape.get(shape.size() - 1)));
         double pixels = (double) Tensors.elements(shape) / channels;
-        bytes += Math.max(OTHER_FACTOR * size, BYTES_PER_PIXEL * pixels);
+        double layers = BYTES_PER_PIXEL * pixels;
+        if (channels <= MAX_CHANNELS && isWideAndHigh(shape)) {
+          layers = Math.min(layers, size + layerBytesPerPixel * pixels);
+        }
+        bytes += Math.max(OTHER_FACTOR * size, layers);
       } else {
         bytes += OTHER_FACTOR * size;
       }
     }
     return (long) bytes;
+  }
+
+  private static boolean isWideAndHigh(List<Long> shape) {
+    return shape.stream().skip(1).filter(side -> side >= MIN_SIDE_PIXELS).count() == 2;
   }
 
   /** Returns the tokens that a call computes. A decoder's mask also covers its cached ones. */

@@ -36,7 +36,8 @@ class WorkingMemoryTest {
   private static long estimateMib(String input, long attentionBytes, long modelBytes) {
     TensorSpec spec = TensorSpec.parse(input);
     List<Tensor> inputs = List.of(Tensors.zeros(spec, spec.shape()));
-    return WorkingMemory.estimate(inputs, attentionBytes, modelBytes) >> 20;
+    return WorkingMemory.estimate(inputs, attentionBytes, modelBytes, Double.POSITIVE_INFINITY)
+        >> 20;
   }
 
   @Test
@@ -47,7 +48,7 @@ class WorkingMemoryTest {
             .map(spec -> Tensors.zeros(spec, spec.shape()))
             .toList();
 
-    assertThat(WorkingMemory.estimate(inputs, 0, LARGE)).isBetween(96L * 4_096, 1L << 20);
+    assertThat(WorkingMemory.estimate(inputs, 0, LARGE, 0)).isBetween(96L * 4_096, 1L << 20);
   }
 
   @Test
@@ -90,5 +91,18 @@ class WorkingMemoryTest {
 
     assertThat(order).hasSameSizeAs(threads).isSorted();
     assertThat(waiting).last().isEqualTo(0);
+  }
+
+  @Test
+  void theLayersOfALightModelBoundItsEstimate() {
+    assertThat(imageMib("pixels:FP32[1,1,512,512]", 20)).isEqualTo(1 + 5);
+    assertThat(imageMib("pixels:FP32[1,1,512,512]", 1_000)).isEqualTo(48);
+    assertThat(imageMib("pixels:FP32[1,1,1,262144]", 20)).as("one line").isEqualTo(48);
+  }
+
+  private static long imageMib(String input, double layerBytesPerPixel) {
+    TensorSpec spec = TensorSpec.parse(input);
+    List<Tensor> inputs = List.of(Tensors.zeros(spec, spec.shape()));
+    return WorkingMemory.estimate(inputs, 0, LARGE, layerBytesPerPixel) >> 20;
   }
 }
