@@ -105,6 +105,7 @@ public final class Engine {
               "root":"storm/%s","meta":{"size":%d,"n_params":1,"n_vocab":1,"n_embd":1}}]}"""
                   .formatted(MODEL, owner, otherWeights ? "other" : MODEL, otherWeights ? 2 : 1));
       case "/props" -> json("{\"total_slots\":2,\"default_generation_settings\":{\"n_ctx\":4096}}");
+      case "/completion" -> json("{\"content\":\"\",\"stop\":true}");
       case "/health_generate" -> HttpResponse.of(HttpStatus.OK);
       case "/v1/embeddings" ->
           json(

@@ -25,6 +25,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +36,13 @@ import org.jspecify.annotations.Nullable;
  * SlotOwners} chooses the slot. Other engines offer no means. Thread-safe; does not block.
  */
 public final class PromptCaches {
-  /** A request for several answers may copy its prompt into other slots. */
-  private static final Pattern SEVERAL = Pattern.compile("\"n(_cmpl)?\"\\s*:\\s*([2-9]|1\\d)");
+  /**
+   * A request for several answers may copy its prompt into other slots. Finds {@code n} or {@code
+   * n_cmpl}, with any letter escaped, and any number but a plain 1.
+   */
+  private static final Pattern SEVERAL =
+      Pattern.compile(
+          "\"%s(%s)?\"\\s*:\\s*(?!1\\s*[,}])[-\\d]".formatted(spellings("n"), spellings("_cmpl")));
 
   private final SlotOwners owners = new SlotOwners();
 
@@ -68,7 +74,9 @@ public final class PromptCaches {
         () ->
             !request.route().equals("/v1/messages")
                 && !SEVERAL.matcher(new String(request.body(), StandardCharsets.ISO_8859_1)).find();
-    SlotOwners.Use use = owners.begin(tenant, requester.prompt(), model.slots(), steerable);
+    SlotOwners.Use use =
+        owners.begin(
+            tenant, requester.tenant().isEmpty(), requester.prompt(), model.slots(), steerable);
     EngineListener watched = new Watched(use, reply);
     List<String> fields = new ArrayList<>();
     if (use.slot >= 0) {
@@ -100,6 +108,13 @@ public final class PromptCaches {
                     call.set(
                         failure == null ? engine.apply(request, watched) : kept.report(watched)));
     return call;
+  }
+
+  /** Returns the pattern for the ways to write a name in JSON. */
+  private static String spellings(String name) {
+    return name.chars()
+        .mapToObj(letter -> "(?:%c|\\\\u(?i:%04x))".formatted(letter, letter))
+        .collect(Collectors.joining());
   }
 
   /** Returns a request that replaces a slot's cache. Erasing one needs an option of the server. */

@@ -11,9 +11,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows whose prompt each slot of a llama.cpp has cached. While only one tenant has used the
- * server, it chooses its slots itself. From the second tenant on, this class does, and a request
- * reuses only a cache that is known to be its tenant's. Thread-safe.
+ * Knows whose prompt each slot of a llama.cpp has cached. A request reuses only a cache that is
+ * known to be its tenant's, so this class chooses its slot. The server may be older than the node,
+ * so at first no owner is known. While only one tenant has called, the server chooses for callers
+ * without a key, and for all once every slot is that tenant's. Thread-safe.
  */
 final class SlotOwners {
   private final List<Slot> slots = new ArrayList<>();
@@ -83,22 +84,31 @@ final class SlotOwners {
   /**
    * Begins a request.
    *
+   * @param keyless true for a caller without a key
    * @param slotCount the server's slots; 0 if they are unknown, so that no cache can be reused
    * @param steerable tells whether the server will keep the request to the slot that it names
    */
-  synchronized Use begin(String tenant, Prompt prompt, int slotCount, BooleanSupplier steerable) {
+  synchronized Use begin(
+      String tenant, boolean keyless, Prompt prompt, int slotCount, BooleanSupplier steerable) {
     firstTenant = firstTenant == null ? tenant : firstTenant;
     shared |= !tenant.equals(firstTenant);
-    if (!shared || slotCount <= 0) {
-      unsteered++;
-      return new Use(tenant, -1, !shared, List.of());
-    }
     int count = Math.min(slotCount, EngineSlots.MAX);
+    boolean free = !shared && (keyless || ownsAll(tenant, count));
+    if (free || count <= 0) {
+      unsteered++;
+      return new Use(tenant, -1, free, List.of());
+    }
     while (slots.size() < count) {
       slots.add(new Slot());
     }
     List<Slot> usable = slots.subList(0, count);
     return steerable.getAsBoolean() ? steer(tenant, prompt, usable) : release(tenant, usable);
+  }
+
+  private boolean ownsAll(String tenant, int count) {
+    return count > 0
+        && slots.size() >= count
+        && slots.stream().allMatch(slot -> tenant.equals(slot.owner));
   }
 
   /** Chooses a free slot: the tenant's with the longest common start, or the longest unused. */

@@ -95,10 +95,10 @@ class PromptCachesTest {
   }
 
   @Test
-  void llamaCppChoosesItsSlotsUntilASecondTenantComes() {
+  void llamaCppChoosesTheSlotsOfKeylessCallersUntilASecondTenantComes() {
     kind = EngineKind.LLAMA_CPP;
     assertThat(send("", CHAT, "").answered().body()).hasSize(1);
-    assertThat(send("default", CHAT, "").answered().body()).hasSize(1);
+    assertThat(send("", CHAT, "").answered().body()).hasSize(1);
 
     Sent shop = send("shop", CHAT, ",'cache_prompt':true").answered();
     Sent owner = send("default", CHAT, ",'id_slot':" + shop.slot()).answered();
@@ -109,12 +109,30 @@ class PromptCachesTest {
     assertThat(again.slot()).isEqualTo(shop.slot()).isNotEqualTo(owner.slot());
   }
 
+  @Test
+  void theFirstTenantReusesNothingFromBeforeTheNodeStarted() {
+    kind = EngineKind.LLAMA_CPP;
+    Sent first = send("shop", CHAT, "");
+    Sent second = send("shop", CHAT, "");
+
+    assertThat(List.of(first.answered(), second.answered())).noneMatch(Sent::reuses);
+    assertThat(send("shop", CHAT, "").body()).as("both slots are its own").hasSize(1);
+  }
+
+  @Test
+  void aRequestForSeveralAnswersClearsOtherSlotsHoweverItIsSpelled() {
+    kind = EngineKind.LLAMA_CPP;
+    for (String several : List.of("'n':2", "'\\u006E' : 2", "'n\\u005fcmpl':12", "'n':0.2e1")) {
+      assertThat(send("shop", CHAT, "," + several).body().has("prompt")).as(several).isTrue();
+    }
+    assertThat(send("shop", CHAT, ",'n':1").body().has("prompt")).isFalse();
+  }
+
   /** The test keeps the true contents of the slots. A cancelled request may not have been read. */
   @Test
   void noRequestReusesTheSlotOfAnotherTenant() {
     kind = EngineKind.LLAMA_CPP;
-    String[] contents = {"first", "first"};
-    send("first", CHAT, "").answered();
+    String[] contents = {"earlier", "earlier"};
     Random random = new Random(1);
     int reused = 0;
     for (int i = 0; i < 2000; i++) {
