@@ -418,6 +418,19 @@ public final class Journal {
     return kept != null && kept.sinceMillis() != NOT_ENDED;
   }
 
+  /**
+   * Returns false while a running job may look ended, because a release before 0.7 has stamped it
+   * at its submission.
+   */
+  public boolean knowsEnds() {
+    return runningTime.knowsEnds();
+  }
+
+  /** Notes that the store has told which jobs have ended. */
+  public void setKnowsEnds() {
+    runningTime.setKnowsEnds();
+  }
+
   /** Notes a time of day at which the site's store had all jobs that have not ended. */
   public void setSeenRunning(long wallMillis) {
     runningTime.setSeenMillis(wallMillis);

@@ -10,7 +10,8 @@ import java.util.function.LongSupplier;
 /**
  * Measures a node's total running time across restarts, independent of the wall clock. The value is
  * saved once a minute, so a crash loses the time since then. So is the time of day at which the
- * node last saw jobs run. Thread-safe; {@link #save} blocks.
+ * node last saw jobs run, and the running time up to which the journal has recorded their ends.
+ * Thread-safe; {@link #save} blocks.
  */
 final class RunningTime {
 
@@ -21,6 +22,8 @@ final class RunningTime {
   private final long startedNanos;
   private final long beforeMillis;
   private final StateFile<Long> seenFile;
+  private final StateFile<Long> endsFile;
+  private volatile boolean knowsEnds;
   private volatile long seenMillis;
   private long savedSeenMillis;
   private long savedNanos;
@@ -35,6 +38,17 @@ final class RunningTime {
     this.seenFile = directory.file("seen", StateFormat.derived(StateFormat.Codec.COUNTER));
     this.savedSeenMillis = seenFile.read().orElse(0L);
     this.seenMillis = savedSeenMillis;
+    this.endsFile = directory.file("ends", StateFormat.derived(StateFormat.Codec.COUNTER));
+    // A release before 0.7 advances only the running time, also after a downgrade.
+    this.knowsEnds = endsFile.read().filter(millis -> millis == beforeMillis).isPresent();
+  }
+
+  boolean knowsEnds() {
+    return knowsEnds;
+  }
+
+  void setKnowsEnds() {
+    knowsEnds = true;
   }
 
   long seenMillis() {
@@ -55,7 +69,11 @@ final class RunningTime {
     if (now - savedNanos < SAVED_NANOS) {
       return;
     }
-    file.writeEventually(millis());
+    long millis = millis();
+    file.writeEventually(millis);
+    if (knowsEnds) {
+      endsFile.writeEventually(millis);
+    }
     if (seenMillis != savedSeenMillis) {
       savedSeenMillis = seenMillis;
       seenFile.writeEventually(savedSeenMillis);

@@ -57,8 +57,9 @@ public final class JournalReconciler implements AutoCloseable {
   private static final long BUSY_OBSERVATION_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
-   * A job that the journal holds for ended may run, after a retry or an upgrade. So a node that has
-   * started waits this long for the store, before it deletes jobs without it.
+   * A job that the journal holds for ended may run, after a retry. So a node that has started waits
+   * this long for the store, before it deletes jobs without it. After an upgrade, it waits until
+   * the store answers.
    */
   private static final long STORE_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -389,8 +390,12 @@ public final class JournalReconciler implements AutoCloseable {
   private void clear() throws IOException {
     Journal journal = context.journal();
     journal.uploads().deleteStale(context.clock().nanos());
+    if (observedNanos.isPresent()) {
+      journal.setKnowsEnds();
+    }
     boolean mayDelete =
-        observedNanos.isPresent() || context.clock().nanos() - startedNanos >= STORE_WAIT_NANOS;
+        observedNanos.isPresent()
+            || (journal.knowsEnds() && context.clock().nanos() - startedNanos >= STORE_WAIT_NANOS);
     for (JournalEntry entry : journal.entries()) {
       Job job = entry.job();
       if (mayDelete && journal.remainingLifetime(job).compareTo(Duration.ZERO) <= 0) {

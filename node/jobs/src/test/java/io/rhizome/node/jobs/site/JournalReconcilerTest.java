@@ -267,6 +267,40 @@ final class JournalReconcilerTest {
   }
 
   @Test
+  void aJobOfAnEarlierReleaseIsKeptWhileTheStoreIsAway() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a");
+    TestNode one = node("a", store);
+    store.add(sealed(one, TestNode.NOW));
+    one.pass(WEEK);
+    one.journal.saveTime();
+    Files.setLastModifiedTime(directory.resolve("a/jobs/night-1"), FileTime.fromMillis(0));
+
+    assertThat(restartWithoutStore(store).journal.entries()).hasSize(1);
+    assertThat(restartWithoutStore(store).journal.entries()).hasSize(1);
+  }
+
+  @Test
+  void anEndedJobExpiresAfterARestartWhileTheStoreIsAway() throws Exception {
+    MemoryJobStore store = new MemoryJobStore("a");
+    TestNode one = node("a", store);
+    store.add(sealed(one, TestNode.NOW));
+    one.jobs.cancel(SPEC.id());
+    one.upkeep.once();
+    one.pass(Duration.ofMinutes(2));
+    one.upkeep.once();
+
+    assertThat(restartWithoutStore(store).journal.entries()).isEmpty();
+  }
+
+  private TestNode restartWithoutStore(JobStore store) throws IOException {
+    TestNode node = node("a", store);
+    node.open = false;
+    node.pass(Duration.ofHours(2));
+    assertThatThrownBy(node.upkeep::once).isInstanceOf(JobException.class);
+    return node;
+  }
+
+  @Test
   void aJobThatRunsBeyondItsLifetimeReturnsToALostStore() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
