@@ -39,7 +39,7 @@ public final class BacklogLosses {
   private final List<Removed> redirected = new ArrayList<>();
 
   /** The pipelines that stop reading a broker. */
-  private final List<String> unsubscribed = new ArrayList<>();
+  private final List<PipelineSpec> unsubscribed = new ArrayList<>();
 
   public BacklogLosses(PolicySnapshot before, List<Change> changes) {
     for (Change change : changes) {
@@ -52,7 +52,7 @@ public final class BacklogLosses {
         old.ifPresent(spec -> addRemoved(spec, after.map(PipelineSpec::sinks).orElse(List.of())));
         if (old.filter(PipelineSpec::readsBroker).isPresent()
             && after.filter(PipelineSpec::readsBroker).isEmpty()) {
-          unsubscribed.add(name);
+          unsubscribed.add(old.orElseThrow());
         }
       }
     }
@@ -120,7 +120,7 @@ public final class BacklogLosses {
 
   private boolean strands(Backlog backlog) {
     return isOfMessages(backlog.getSink())
-        ? unsubscribed.contains(backlog.getPipeline())
+        ? unsubscribed.stream().anyMatch(spec -> spec.name().equals(backlog.getPipeline()))
         : removed.stream().anyMatch(sink -> sink.strands(backlog));
   }
 
@@ -129,7 +129,7 @@ public final class BacklogLosses {
     return sink.equals(OWN_MESSAGES) || sink.equals(MOVED_MESSAGES);
   }
 
-  /** Names the silent nodes at the sites of the removed sinks. */
+  /** Names the silent nodes at the sites of the removed sinks and subscriptions. */
   public List<String> unknown(Backlogs found) {
     List<String> doubts = new ArrayList<>();
     for (Map.Entry<String, String> node : new TreeMap<>(found.getSilentNodesMap()).entrySet()) {
@@ -138,6 +138,13 @@ public final class BacklogLosses {
           doubts.add(
               "%s does not answer, and may have results for sink %s of pipeline %s"
                   .formatted(node.getKey(), sink.sink(), sink.pipeline().name()));
+        }
+      }
+      for (PipelineSpec pipeline : unsubscribed) {
+        if (pipeline.site().equals(node.getValue())) {
+          doubts.add(
+              "%s does not answer, and may have messages of pipeline %s"
+                  .formatted(node.getKey(), pipeline.name()));
         }
       }
     }

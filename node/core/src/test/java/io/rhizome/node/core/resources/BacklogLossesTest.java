@@ -88,4 +88,21 @@ class BacklogLossesTest {
 
     assertThat(ofChangeTo(null).unknown(silent)).singleElement().asString().startsWith("n does");
   }
+
+  @Test
+  void doubtsASilentNodeWhenOnlyTheSubscriptionIsRemoved() {
+    String subscribed =
+        pipeline(UNNAMED)
+            .replace("\"file\":\"a.mkv\"", "\"mqtt\":\"mqtt://broker\",\"topic\":\"in\"");
+    Resource old = new Resource(DOOR, 1, subscribed, "operator:a", 0);
+    BacklogLosses losses =
+        new BacklogLosses(
+            new PolicySnapshot(1, new TreeMap<>(Map.of(DOOR, old))),
+            List.of(new Change(DOOR, pipeline(UNNAMED), 1)));
+    Backlogs silent =
+        Backlogs.newBuilder().putSilentNodes("n", "plant").putSilentNodes("far", "ship").build();
+
+    assertThat(losses.unknown(silent))
+        .containsExactly("n does not answer, and may have messages of pipeline door");
+  }
 }
