@@ -74,23 +74,23 @@ record LocalModel(
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new ConfigException(file + ": no such file, or not readable");
     }
-    Path[] homes = {home, withoutOnnxFolder(home)};
-    LinkedFiles.requireInside(List.of(file), homes);
+    LinkedFiles.requireInside(List.of(file), home);
     String engine = ModelFile.engineOf(file);
     if (engine.equals(GgufOptions.ENGINE)) {
-      return readGguf(file, homes);
+      return readGguf(file, home);
     }
     ModelBundle model;
     List<String> optional = List.of();
     Path folder = folderOf(file);
-    LinkedFiles.requireInside(TaskType.allFiles().stream().map(folder::resolve).toList(), homes);
+    LinkedFiles.requireInside(
+        TaskType.allFiles().stream().map(folder::resolve).toList(), home, folder);
     TaskFiles repository = TaskFiles.in(folder);
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
-      LinkedFiles.requireInside(model.files().values(), homes);
+      LinkedFiles.requireInside(model.files().values(), home);
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       if (onnx.findsOnlyAsciiWords()) {
@@ -111,12 +111,12 @@ record LocalModel(
   /**
    * Reads all parts of a GGUF model. A manifest needs tensors, so two stand for the HTTP bodies.
    */
-  private static LocalModel readGguf(Path file, Path[] homes) throws IOException, ModelException {
+  private static LocalModel readGguf(Path file, Path home) throws IOException, ModelException {
     List<Path> parts =
         GgufFile.partNames(String.valueOf(file.getFileName())).stream()
             .map(file::resolveSibling)
             .toList();
-    LinkedFiles.requireInside(parts, homes);
+    LinkedFiles.requireInside(parts, home);
     List<String> names =
         parts.size() == 1 ? List.of("model.gguf") : GgufFile.partNames("model", parts.size());
     SortedMap<String, Path> files = new TreeMap<>();
@@ -151,11 +151,8 @@ record LocalModel(
    * folder.
    */
   private static Path folderOf(Path file) {
-    return withoutOnnxFolder(file.toAbsolutePath().resolveSibling(""));
-  }
-
-  private static Path withoutOnnxFolder(Path folder) {
-    return folder.endsWith(ONNX_FOLDER) ? folder.toAbsolutePath().resolveSibling("") : folder;
+    Path folder = file.toAbsolutePath().resolveSibling("");
+    return folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder;
   }
 
   /**

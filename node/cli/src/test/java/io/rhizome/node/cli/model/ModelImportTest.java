@@ -187,6 +187,17 @@ class ModelImportTest {
     assertThat(push(link("mine", own)).status()).as("the user's link to a folder").isZero();
   }
 
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
+  void aFolderNamedOnnxReachesNoWeightsInItsParent() throws Exception {
+    Path folder = link("onnx/external.onnx_data", dir.resolve("operator.key")).resolveSibling("");
+    Path file = Files.copy(EXTERNAL, folder.resolve("model.onnx"));
+
+    for (Path given : List.of(folder, file)) {
+      assertThat(push(given).err()).contains("operator.key, outside the model's folder");
+    }
+  }
+
   private Path link(String name, Path target) throws IOException {
     Files.createDirectories(dir.resolve(name).getParent());
     return Files.createSymbolicLink(dir.resolve(name), target);
