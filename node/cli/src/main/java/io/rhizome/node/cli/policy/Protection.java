@@ -59,18 +59,23 @@ public final class Protection {
   /**
    * Protects the mesh on the way of another command. That command goes on if the operator does not
    * agree, or if a voter is away.
+   *
+   * @return whether the mesh is protected now
    */
-  public static void offer(PolicyOption policy, PrintWriter err, boolean yes) throws IOException {
+  public static boolean offer(PolicyOption policy, PrintWriter err, boolean yes)
+      throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
       if (view.snapshot().isProtected()) {
-        return;
+        return true;
       }
     }
     err.println("this mesh is not protected, so a stolen voter could forge its policy");
     try {
       err.println("protected policy in version " + new Protection(policy, err, err, yes).run());
+      return true;
     } catch (ConfigException e) {
-      err.println("warning: " + e.getMessage() + "; to try again: rhizome policy protect");
+      err.println("warning: " + e.getMessage());
+      return false;
     }
   }
 

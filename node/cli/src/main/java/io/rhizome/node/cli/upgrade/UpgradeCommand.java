@@ -52,6 +52,8 @@ import picocli.CommandLine.Spec;
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private static final List<String> DEFAULT_WAVES = List.of("5%", "25%");
+  private static final String UNPROTECTED =
+      "warning: this upgrade leaves the mesh unprotected; run in a terminal: rhizome policy protect";
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -112,17 +114,29 @@ public final class UpgradeCommand implements Callable<Integer> {
           spec.commandLine(),
           "missing a package, or a command: status, stop, resume, complete or undo");
     }
+    PrintWriter err = spec.commandLine().getErr();
     long version;
+    boolean isProtected;
     try (Packages packages = new Packages()) {
       for (Path file : files) {
         packages.add(file);
       }
       List<Release> releases = packages.releases(downgradeFrom);
-      Protection.offer(policy, spec.commandLine().getErr(), yes);
+      isProtected = Protection.offer(policy, err, yes);
+      if (!isProtected) {
+        err.println(UNPROTECTED);
+      }
       version = begin(releases, packages);
     }
     UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
-    return noWait ? watch.show() : watch.follow(version);
+    try {
+      return noWait ? watch.show() : watch.follow(version);
+    } finally {
+      // The upgrade's progress has pushed the first warning out of sight.
+      if (!isProtected) {
+        err.println(UNPROTECTED);
+      }
+    }
   }
 
   /** Sends the files, writes the Upgrade, and returns that version of policy. */
