@@ -26,6 +26,12 @@ public final class LinkedFiles {
    * cache of Hugging Face that holds them. Skips files that do not exist.
    */
   public static void requireInside(Collection<Path> files, Path... folders) throws IOException {
+    requireInside("the model's folder", files, folders);
+  }
+
+  /** Applies the rule to other files than a model's. The error calls the folders {@code place}. */
+  public static void requireInside(String place, Collection<Path> files, Path... folders)
+      throws IOException {
     List<Path> homes = new ArrayList<>();
     for (Path folder : folders) {
       homes.add(Files.exists(folder) ? folder.toRealPath() : folder);
@@ -34,8 +40,8 @@ public final class LinkedFiles {
       Path target = file.toRealPath();
       if (homes.stream().noneMatch(home -> target.startsWith(home) || isBlobOf(home, target))) {
         throw new ConfigException(
-            "%s is a link to %s, outside the model's folder; if nodes should get that, replace the link by a copy, or pass the real path"
-                .formatted(file, target));
+            "%s is a link to %s, outside %s; if nodes should get that, replace the link by a copy, or pass the real path"
+                .formatted(file, target, place));
       }
     }
   }
@@ -45,7 +51,7 @@ public final class LinkedFiles {
    */
   private static boolean isBlobOf(Path folder, Path target) {
     for (Path above = folder; above != null; above = above.getParent()) {
-      if (String.valueOf(above.getFileName()).startsWith("models--")) {
+      if (String.valueOf(above.getFileName()).matches("(models|datasets)--.*")) {
         return target.startsWith(above.resolve("blobs"))
             || target.startsWith(above.resolveSibling("blobs"));
       }

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.job;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.JobInput;
+import io.rhizome.client.calls.LinkedFiles;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.executor.tasks.TaskOutputs;
@@ -52,6 +53,8 @@ record JobFiles(
     if (files.isEmpty()) {
       throw new ConfigException(directory + ": has no files, or hidden ones only");
     }
+    LinkedFiles.requireInside(
+        "the job's directory", files.stream().filter(Files::isSymbolicLink).toList(), directory);
     return new JobFiles(model.get(), directory, files, warn);
   }
 

@@ -30,6 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobCommandsTest {
@@ -281,6 +283,20 @@ class JobCommandsTest {
         .contains("does not accept encoded files");
     String empty = images.resolve("no-file").toString();
     assertThat(job("submit", "photos", empty).err()).contains(empty + ": has no files");
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
+  void followsNoLinkOutOfADirectory() throws Exception {
+    Path images = Files.createDirectory(dir.resolve("images"));
+    Files.createSymbolicLink(
+        images.resolve("b.png"), Files.write(images.resolve("a.png"), new byte[] {1}));
+    assertThat(job("submit", "photos", images.toString(), "--id", "a").out()).contains("2 items");
+
+    Files.createSymbolicLink(images.resolve("c.png"), Files.writeString(dir.resolve("own"), "x"));
+
+    assertThat(job("submit", "photos", images.toString(), "--id", "b").err())
+        .contains("c.png is a link to", "outside the job's directory");
   }
 
   @Test
