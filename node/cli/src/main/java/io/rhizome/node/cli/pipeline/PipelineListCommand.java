@@ -53,7 +53,10 @@ final class PipelineListCommand implements Callable<Integer> {
             String.valueOf(pipeline.getLagMillis()),
             String.valueOf(pipeline.getInputsOrDefault("dropped", 0)),
             String.valueOf(
-                pipeline.getSinksList().stream().mapToLong(PipelineSinkInfo::getQueued).sum()));
+                pipeline.getQueuedMessages()
+                    + pipeline.getSinksList().stream()
+                        .mapToLong(PipelineSinkInfo::getQueued)
+                        .sum()));
       }
       table.print(out);
     }

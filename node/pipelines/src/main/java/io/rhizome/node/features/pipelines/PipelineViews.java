@@ -10,7 +10,10 @@ import io.rhizome.mesh.v1.PipelineFrame;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.resources.BacklogLosses;
+import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.text.Excerpt;
 import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.ListPipelinesResponse;
@@ -46,6 +49,7 @@ final class PipelineViews {
   private final Executor blocking;
   private final NodeRuntime runtime;
   private final PipelineSites sites;
+  private final Supplier<PolicySnapshot> policy;
   private final Supplier<SortedMap<String, LocalPipeline>> pipelines;
 
   /** The node that last answered for a pipeline, which saves asking its whole site. */
@@ -59,6 +63,7 @@ final class PipelineViews {
     peers = node.peers();
     blocking = node.blocking();
     runtime = node.runtime();
+    policy = () -> node.policy().snapshot();
     this.sites = sites;
     this.pipelines = pipelines;
   }
@@ -78,6 +83,9 @@ final class PipelineViews {
 
   CompletableFuture<ListPipelinesResponse> list(ListPipelinesRequest request) {
     List<LocalPipeline> selected = selected(request);
+    if (selected.isEmpty()) {
+      return CompletableFuture.completedFuture(listUnstarted(policy.get()));
+    }
     List<CompletableFuture<ListPipelinesResponse>> parts =
         selected.stream()
             .filter(pipeline -> pipeline.spec.source() != null)
@@ -99,6 +107,21 @@ final class PipelineViews {
                           merge(one, byName.getOrDefault(one.spec.name(), List.of()))));
               return all.build();
             });
+  }
+
+  /** Lists the pipelines of policy, for a node that has not set up any yet. */
+  static ListPipelinesResponse listUnstarted(PolicySnapshot policy) {
+    ListPipelinesResponse.Builder all = ListPipelinesResponse.newBuilder();
+    policy.list(Kind.PIPELINE.text()).values().stream()
+        .flatMap(stored -> BacklogLosses.parse(stored.key().name(), stored.body()).stream())
+        .forEach(
+            spec ->
+                all.addPipelinesBuilder()
+                    .setName(spec.name())
+                    .setSite(spec.site())
+                    .setState("unowned")
+                    .addFaults("this node is still starting its pipelines; ask again"));
+    return all.build();
   }
 
   /** Asks a node for its part. A late node shows as a fault of each pipeline that it may run. */
