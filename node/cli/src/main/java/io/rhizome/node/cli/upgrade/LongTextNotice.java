@@ -37,7 +37,7 @@ final class LongTextNotice {
 
   private LongTextNotice() {}
 
-  /** Prints nothing if all models may cut. Works with nodes of release 0.6. */
+  /** Says so too if no model is affected. Works with nodes of release 0.6. */
   static void print(NodeClient client, PolicyView view, PrintWriter err) {
     SortedSet<String> affected = new TreeSet<>();
     Multiset<String> unread = TreeMultiset.create();
@@ -78,6 +78,9 @@ final class LongTextNotice {
       err.println(
           "note: from release 0.7 on, these models refuse a text that is too long, unless its request permits a cut; to let them cut as before, now or later: `rhizome model truncate %s`"
               .formatted(Printable.escape(String.join(" ", affected))));
+    }
+    if (affected.isEmpty() && unread.isEmpty()) {
+      err.println("note: no model is affected by the refusal of long texts in release 0.7");
     }
     if (!unread.isEmpty()) {
       err.println(

@@ -4,6 +4,8 @@ package io.rhizome.node.cli.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.cli.FakeNode;
 import io.rhizome.store.release.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -137,5 +139,24 @@ final class PackagesTest {
         .hasMessageContaining("leads to no file");
     assertThatThrownBy(() -> read(archive(X86, "lib/../../x")))
         .hasMessageContaining("cannot have the file");
+  }
+
+  @Test
+  void anUpgradeThatLeavesTheMeshUnprotectedNamesTheCommand() throws Exception {
+    Path file = Files.write(directory.resolve("rhizome.tar.gz"), tar("rhizome/", X86));
+    FakeNode node = new FakeNode(directory);
+    try {
+      String key = "--operator-key=" + directory.resolve("operator.key");
+      Path tenant =
+          Files.writeString(
+              directory.resolve("t.yaml"), "kind: Tenant\nname: acme\nspec: {rate: 5}\n");
+      assertThat(CliRun.of("apply", "-f", tenant.toString(), "--node", node.address, key).status())
+          .isZero();
+
+      assertThat(CliRun.of("upgrade", file.toString(), "--node", node.address, key).err())
+          .contains("leaves the mesh unprotected; run in a terminal: rhizome policy protect");
+    } finally {
+      node.stop();
+    }
   }
 }
