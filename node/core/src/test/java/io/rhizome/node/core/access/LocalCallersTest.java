@@ -41,7 +41,8 @@ class LocalCallersTest {
   void takesOnlyASystemServiceOnLoopbackForAProxy() {
     LocalCallers callers = callers(false, CallerAccount.SERVICE);
     assertThatThrownBy(() -> callers.checkKeyless(callers.sourceOf(LOOPBACK, LOOPBACK)))
-        .hasMessageContainingAll("a system service", "rhizome key create", "http.proxiedClients");
+        .hasMessageContainingAll(
+            "a system service", "rhizome key create", "http.proxiedClients", "http.corsOrigins");
     assertThat(callers.sourceOf(CONTAINER, LAN)).isEqualTo(CONTAINER);
     for (CallerAccount account : EnumSet.complementOf(EnumSet.of(CallerAccount.SERVICE))) {
       assertThat(callers(false, account).sourceOf(LOOPBACK, LOOPBACK)).isEqualTo(LOOPBACK);
