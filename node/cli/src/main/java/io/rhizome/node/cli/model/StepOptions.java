@@ -20,7 +20,7 @@ final class StepOptions {
       names = "--preprocess",
       paramLabel = "STEPS",
       description = {
-        "Steps from a PNG or JPEG to the input, as in \"decode(gray) resize(8,8) scale(1/240)\":",
+        "Steps from an image file to the input, as in \"decode(gray) resize(8,8) scale(1/240)\":",
         "decode(gray|rgb) resize(HEIGHT,WIDTH) scale(FACTOR) normalize(MEAN...,STD...)"
             + " layout(CHW|HWC)."
       })
