@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client;
 
-import io.rhizome.text.Surrogates;
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.store.Datatype;
+import io.rhizome.text.Surrogates;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -39,16 +39,18 @@ public final class Requests {
   }
 
   /**
- * Returns a request with texts, for a model that has a tokenizer.
- *
- * @throws IllegalArgumentException if a text has half a character, as {@code substring} can leave
- */
-public static ModelInferRequest ofTexts(String input, String... texts) {
-for (int i = 0; i < texts.length; i++) {
-  if (Surrogates.hasUnpaired(texts[i])) {
-    throw new IllegalArgumentException("text %d has half a character (an unpaired surrogate); split texts only between whole characters".formatted(i));
-  }
-}
+   * Returns a request with texts, for a model that has a tokenizer.
+   *
+   * @throws IllegalArgumentException if a text has half a character, as {@code substring} can leave
+   */
+  public static ModelInferRequest ofTexts(String input, String... texts) {
+    for (int i = 0; i < texts.length; i++) {
+      if (Surrogates.hasUnpaired(texts[i])) {
+        throw new IllegalArgumentException(
+            "text %d has half a character (an unpaired surrogate); split texts only between whole characters"
+                .formatted(i));
+      }
+    }
     return ofElements(input, Arrays.stream(texts).map(ByteString::copyFromUtf8).toList());
   }
 

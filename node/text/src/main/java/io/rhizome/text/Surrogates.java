@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.text;
 
-
 /**
- * Finds half characters: unpaired surrogates, which JSON and Java's strings can hold and UTF-8 cannot.
- * Java's encoder replaces one by a question mark, which a model would read as a word.
+ * Finds half characters: unpaired surrogates, which JSON and Java's strings can hold and UTF-8
+ * cannot. Java's encoder replaces one by a question mark, which a model would read as a word.
  */
 public final class Surrogates {
   private Surrogates() {}

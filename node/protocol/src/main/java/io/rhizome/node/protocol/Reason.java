@@ -17,8 +17,8 @@ public enum Reason {
   /** An input of this length needs more working memory than a node has. */
   INPUT_TOO_LONG,
   /** An input has more tokens than its model reads, and nobody has permitted a cut. */
-CONTEXT_EXCEEDED,
-/** The input is no image of any known format. */
+  CONTEXT_EXCEEDED,
+  /** The input is no image of any known format. */
   NOT_AN_IMAGE,
   /** A pipeline's payload has nothing of a reading. */
   NOT_A_READING,

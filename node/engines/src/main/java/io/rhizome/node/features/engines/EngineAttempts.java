@@ -12,7 +12,6 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.features.engines.context.ContextErrors;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import java.util.ArrayList;
 import java.util.HashMap;
