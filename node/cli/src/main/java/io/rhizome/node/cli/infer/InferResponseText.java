@@ -35,7 +35,7 @@ public final class InferResponseText {
   public InferResponseText(ModelInferResponse response) throws IOException {
     this.cuts =
         Truncation.of(response).stream()
-            .map(row -> Truncation.describe(response, "text " + (row + 1), "image " + (row + 1)))
+            .map(row -> Truncation.describe(response, "text " + row, "image " + row))
             .toList();
     this.model = AnsweringModel.of(response);
     try {

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.infer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.io.IOException;
@@ -12,6 +13,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class InferResponseTextTest {
+  @Test
+  void numbersCutTextsFromZeroAsErrorsDo() throws IOException {
+    ModelInferResponse.Builder response = ModelInferResponse.newBuilder();
+    Truncation.mark(response, List.of(1));
+
+    assertThat(printed(response.build())).contains("text 1 is too long");
+  }
+
   @Test
   void saysThatTheSecondModelOfACascadeAnswered() throws IOException {
     assertThat(printed(escalated("answered"))).contains("escalated: the second model answered");
