@@ -16,10 +16,7 @@ import java.util.stream.Stream;
 /** Writes job results as CSV, one row per item. */
 final class ResultCsv {
   /** The names of the {@link #cells}. */
-  static final List<String> COLUMNS = List.of("result", "score", "error");
-
-  /** The name of the column with the {@link #version}. */
-  static final String VERSION = "version";
+  static final List<String> COLUMNS = List.of("result", "score", "error", "truncated", "version");
 
   private final PrintWriter out;
   private final PrintWriter err;
@@ -28,7 +25,7 @@ final class ResultCsv {
   ResultCsv(PrintWriter out, PrintWriter err) {
     this.err = err;
     this.out = out;
-    row("item", "id", COLUMNS, VERSION);
+    row("item", "id", COLUMNS);
   }
 
   void write(JobResult result) {
@@ -36,7 +33,7 @@ final class ResultCsv {
       String item = "item " + result.getItem();
       err.println("warning: " + Truncation.describe(result.getAnswer(), item, item));
     }
-    row(Integer.toString(result.getItem()), id(result), cells(result), version(result));
+    row(Integer.toString(result.getItem()), id(result), cells(result));
   }
 
   /** Returns the id of the item's request, such as a file's name. */
@@ -45,12 +42,12 @@ final class ResultCsv {
   }
 
   /** Returns the version or the weights that answered; empty for an error. */
-  static String version(JobResult result) {
+  private static String version(JobResult result) {
     return AnsweringModel.of(result.getAnswer()).versionOrWeights();
   }
 
   /** Returns whether the model read only a part of the item's text. */
-  static boolean isTruncated(JobResult result) {
+  private static boolean isTruncated(JobResult result) {
     return !Truncation.of(result.getAnswer()).isEmpty();
   }
 
@@ -60,6 +57,14 @@ final class ResultCsv {
   }
 
   static List<String> cells(
+      JobResult result, Function<InferResponseText, AnswerLines.Scored> reading) {
+    return Stream.concat(
+            outcome(result, reading).stream(),
+            Stream.of(isTruncated(result) ? "yes" : "", version(result)))
+        .toList();
+  }
+
+  private static List<String> outcome(
       JobResult result, Function<InferResponseText, AnswerLines.Scored> reading) {
     if (result.hasError()) {
       return List.of("", "", result.getError());
@@ -72,12 +77,9 @@ final class ResultCsv {
     }
   }
 
-  private void row(String item, String id, List<String> cells, String version) {
+  private void row(String item, String id, List<String> cells) {
     CsvWriter.row(
         out,
-        Stream.of(List.of(item, id), cells, List.of(version))
-            .flatMap(List::stream)
-            .map(CsvWriter::values)
-            .toList());
+        Stream.of(List.of(item, id), cells).flatMap(List::stream).map(CsvWriter::values).toList());
   }
 }

@@ -8,7 +8,6 @@ import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -35,11 +34,7 @@ final class ResultTable {
     this.rows = rows;
     this.allRows = allRows;
     this.out = out;
-    print(
-        columns,
-        Stream.concat(ResultCsv.COLUMNS.stream(), Stream.of("truncated", ResultCsv.VERSION))
-            .map(added -> unused(added, columns))
-            .toList());
+    print(columns, ResultCsv.COLUMNS.stream().map(added -> unused(added, columns)).toList());
   }
 
   private static String unused(String name, List<String> columns) {
@@ -59,10 +54,7 @@ final class ResultTable {
       if (row.text().isBlank() || item++ < result.getItem()) {
         printWithoutResult(row);
       } else if (row.id().equals(ResultCsv.id(result))) {
-        List<String> added = new ArrayList<>(ResultCsv.cells(result, reading));
-        added.add(ResultCsv.isTruncated(result) ? "yes" : "");
-        added.add(ResultCsv.version(result));
-        print(row.cells(), added);
+        print(row.cells(), ResultCsv.cells(result, reading));
         return;
       } else {
         throw otherInput(":" + row.line() + ": is not the text of item " + result.getItem());

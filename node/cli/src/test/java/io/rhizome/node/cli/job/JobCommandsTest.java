@@ -14,6 +14,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
@@ -410,7 +411,9 @@ class JobCommandsTest {
   void resultsAreATableWithTheNamesOfFiles() throws Exception {
     String named = ITEM.replace("{\"inputs\"", "{\"id\":\"c\\nd.png\",\"inputs\"");
     job("submit", "digits", file(ITEM + "\n" + ITEM + "\n" + named + "\n" + ITEM), "--id", "a");
-    node.jobs.answer("a", 0, answer().toBuilder().setId("b.png").setModelVersion("2").build());
+    var cut = answer().toBuilder().setId("b.png").setModelVersion("2");
+    Truncation.mark(cut, List.of(0));
+    node.jobs.answer("a", 0, cut.build());
     node.jobs.answer("a", 1, classified("=cmd.png", "0.998:7:cat, \"wild\""));
     node.jobs.failItem("a", 2, "too dark");
     node.jobs.failItem("a", 3, "no id");
@@ -418,11 +421,11 @@ class JobCommandsTest {
     assertThat(job("results", "a", "--csv").out())
         .isEqualTo(
             """
-            item,id,result,score,error,version
-            0,b.png,1.5,,,2
-            1,'=cmd.png,"cat, ""wild\""",0.998,,
-            2,c\\nd.png,,,too dark,
-            3,,,,no id,
+            item,id,result,score,error,truncated,version
+            0,b.png,1.5,,,yes,2
+            1,'=cmd.png,"cat, ""wild\""",0.998,,,
+            2,c\\nd.png,,,too dark,,
+            3,,,,no id,,
             """);
     assertThat(job("results", "a", "--csv", "--out", "x").status()).isEqualTo(2);
   }
