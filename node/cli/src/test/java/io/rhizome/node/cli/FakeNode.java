@@ -102,6 +102,10 @@ public final class FakeNode {
 
   public final String id;
   public final String address;
+
+  /** Further rows of the list of models. */
+  public volatile List<ModelInfo> otherModels = List.of();
+
   private final Server server;
   private final Identity identity;
   private final EnrolledMembers roster;
@@ -343,6 +347,7 @@ public final class FakeNode {
                       .setVersion(4)
                       .setManifestId("ab".repeat(32))
                       .addReadyOn(id))
+              .addAllModels(otherModels)
               .build());
     }
 

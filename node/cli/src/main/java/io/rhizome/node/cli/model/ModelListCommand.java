@@ -79,29 +79,13 @@ final class ModelListCommand implements Callable<Integer> {
       }
       if (!files.isEmpty()) {
         fileTable(files, names, evicted).print(out);
-        printCurrent(files, out);
+        CurrentVersions.describe(files).forEach(out::println);
       }
       if (!ofEngines.isEmpty()) {
         out.print(files.isEmpty() ? "" : System.lineSeparator());
         engineTable(ofEngines, names).print(out);
       }
       return 0;
-    }
-  }
-
-  /** Says which version each name with several stands for. */
-  private static void printCurrent(List<ModelInfo> models, PrintWriter out) {
-    Map<String, Long> rows =
-        models.stream().collect(Collectors.groupingBy(ModelInfo::getName, Collectors.counting()));
-    for (ModelInfo model : models) {
-      if (model.getCurrent() && rows.getOrDefault(model.getName(), 0L) > 1) {
-        out.println(
-            "the current version of %s is %d".formatted(model.getName(), model.getVersion()));
-      } else if (model.getNeededCopies() > 0) {
-        out.println(
-            "version %d of %s becomes current once %d nodes have loaded it"
-                .formatted(model.getVersion(), model.getName(), model.getNeededCopies()));
-      }
     }
   }
 

@@ -84,7 +84,8 @@ final class ModelPublisher {
 
   @Option(
       names = "--dry-run",
-      description = "Read the model, convert and check it if necessary, and push nothing.")
+      description =
+          "Read the model, convert and check it if necessary, and push nothing. A conversion may still install PyTorch.")
   boolean dryRun;
 
   /** Returns true if the options declare both inputs and outputs. */
@@ -261,6 +262,8 @@ final class ModelPublisher {
           if (prefix.isEmpty()) {
             pushed.getSingleCopyWarningsList().forEach(text -> err.println("warning: " + text));
           }
+          CurrentVersions.ask(client, manifest.name())
+              .forEach(line -> spec.commandLine().getOut().println(prefix + line));
           return 0;
         });
   }

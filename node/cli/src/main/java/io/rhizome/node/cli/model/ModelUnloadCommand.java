@@ -30,4 +30,10 @@ final class ModelUnloadCommand extends ModelVersionsCommand {
                 .build())
         .getUnloaded();
   }
+
+  @Override
+  void printOutcome(NodeClient node, String prefix) {
+    CurrentVersions.ask(node, model)
+        .forEach(line -> spec.commandLine().getOut().println(prefix + line));
+  }
 }

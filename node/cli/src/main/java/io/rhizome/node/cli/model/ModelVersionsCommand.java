@@ -44,6 +44,9 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
   abstract int apply(NodeClient node, Identity operator, String model, long version)
       throws StatusException;
 
+  /** Prints what follows from the change, as a node that has made it sees it. */
+  void printOutcome(NodeClient node, String prefix) {}
+
   @Override
   public Integer call() throws Exception {
     Identity key = target.node.operator.load();
@@ -54,9 +57,21 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
           spec.commandLine()
               .getOut()
               .println(prefix + resultFormat.formatted(count, model, client.name()));
+          if (!everywhere) {
+            printOutcome(client, prefix);
+          }
           return 0;
         };
-    return everywhere ? onHolders(err, action) : target.onEach(err, action);
+    if (!everywhere) {
+      return target.onEach(err, action);
+    }
+    int status = onHolders(err, action);
+    if (status == 0) {
+      try (NodeClient asked = target.node.connect()) {
+        printOutcome(asked, "");
+      }
+    }
+    return status;
   }
 
   /** Asks every node, because the list of holders may be out of date, and aliases are not in it. */

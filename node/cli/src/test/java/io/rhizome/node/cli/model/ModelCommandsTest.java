@@ -7,6 +7,7 @@ import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.RemoveModelRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -130,6 +131,18 @@ class ModelCommandsTest {
     for (String command : List.of("verify", "gc")) {
       assertThat(run("model", command, "--operator-key", key).err()).contains("PERMISSION_DENIED");
     }
+  }
+
+  @Test
+  void unloadEndsWithTheCurrentVersionOfANameWithSeveral() {
+    node.otherModels =
+        List.of(ModelInfo.newBuilder().setName("digits").setVersion(1).setCurrent(true).build());
+
+    assertThat(proven("model", "unload", "digits").out())
+        .endsWith("\nthe current version of digits is 1\n");
+    assertThat(proven("model", "unload", "digits", "--everywhere").out())
+        .containsOnlyOnce("current")
+        .endsWith("\nthe current version of digits is 1\n");
   }
 
   @Test
