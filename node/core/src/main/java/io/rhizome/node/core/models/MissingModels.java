@@ -95,12 +95,44 @@ public final class MissingModels {
    * else {@code NOT_FOUND} with the given reason.
    */
   public ModelException error(String model, long version, String reason) {
+    // A model that policy names may have an alias, whose users must not learn of other versions.
+    String advice = named.contains(new Named(model, 0)) ? "" : advice(model, version);
     return whyAway(model, version)
         .map(why -> new ModelException(Code.UNAVAILABLE, why))
         .orElseGet(
             () ->
                 new ModelException(
-                    Code.NOT_FOUND, "no %s: %s".formatted(describe(model, version), reason)));
+                    Code.NOT_FOUND,
+                    "no %s: %s%s".formatted(describe(model, version), reason, advice)));
+  }
+
+  /**
+   * Returns the end of the error for a version that no usable node serves: the command that loads
+   * it, or the versions that exist. Only for callers who asked by the model's own name.
+   */
+  public String advice(String model, long version) {
+    return advice(membership.get().models(), model, version);
+  }
+
+  static String advice(Stream<Residency> all, String model, long version) {
+    List<Residency> copies =
+        all.filter(held -> matches(held, model, 0) && !EngineResidency.isEngineModel(held))
+            .toList();
+    List<Residency> wanted = copies.stream().filter(held -> matches(held, model, version)).toList();
+    if (copies.isEmpty() || wanted.stream().anyMatch(held -> held.state().isServed())) {
+      return "";
+    }
+    if (!wanted.isEmpty()) {
+      return "; it is only stored, so load it with: rhizome model load "
+          + model
+          + (version == 0 ? "" : " --version " + version);
+    }
+    List<String> versions =
+        copies.stream().map(Residency::version).distinct().sorted().map(String::valueOf).toList();
+    int older = Math.max(0, versions.size() - MAX_NAMES);
+    return "; there is no such version on the nodes that are up, only "
+        + String.join(", ", versions.subList(older, versions.size()))
+        + (older > 0 ? " and " + older + " older" : "");
   }
 
   /** Returns a message if absent nodes or engines had the model, or if policy names it. */

@@ -315,6 +315,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
     String message = error.message();
     if (code == ErrorCode.UNKNOWN_MODEL) {
       Optional<String> away = node.missing().whyAway(request.model(), request.version());
+      if (request.isEntering() && request.alias().isEmpty()) {
+        message += node.missing().advice(request.model(), request.version());
+      }
       message = away.orElse(message);
       if (away.isPresent() || node.missing().isStored(request.model(), request.version())) {
         code = ErrorCode.UNAVAILABLE;
