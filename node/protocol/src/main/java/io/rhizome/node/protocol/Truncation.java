@@ -39,6 +39,9 @@ public final class Truncation {
   /** The mark as an HTTP header. */
   public static final String HEADER = "rhizome-truncated";
 
+  /** The words of a refusal. A job stores only an error's text, so they identify it there. */
+  public static final String REFUSAL = " exceeds the context length of model ";
+
   private static final String MARK = "rhizome_truncated";
   private static final String LIMIT = "rhizome_token_limit";
   private static final Pattern INDEX = Pattern.compile("\\d{1,9}");

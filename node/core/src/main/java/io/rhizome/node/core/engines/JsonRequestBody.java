@@ -80,14 +80,23 @@ public final class JsonRequestBody implements RequestBody {
     this.usage = usage;
   }
 
+  /**
+   * Returns the error for a body that the parser refused, without the parser's note on its source.
+   */
+  public static MalformedException malformed(IOException e) {
+    String problem =
+        e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage();
+    return new MalformedException(
+        "the body is not valid JSON: " + String.valueOf(problem).replaceAll("Source: [^;]*; ", ""),
+        e);
+  }
+
   /** Reads a body; nobody may write to the bytes afterwards. */
   public static JsonRequestBody read(byte[] bytes) throws MalformedException {
     try (JsonParser parser = SHORT_TEXTS.createParser(bytes)) {
       return read(bytes, parser);
-    } catch (JsonProcessingException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getOriginalMessage(), e);
     } catch (IOException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      throw malformed(e);
     }
   }
 

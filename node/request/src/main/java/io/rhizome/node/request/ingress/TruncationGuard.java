@@ -71,8 +71,15 @@ final class TruncationGuard implements Reply {
       client.answer(RESPONSES.stream(response), timing);
       return;
     }
+    Optional<Boolean> asked;
+    try {
+      asked = Truncation.permissionOf(RawMessages.inferRequest(inbound.message()));
+    } catch (IOException e) {
+      fail(ApiErrors.of(e));
+      return;
+    }
     var unused =
-        findPermission(response)
+        findPermission(asked, response)
             .whenComplete(
                 (permitted, failure) -> {
                   if (failure != null) {
@@ -85,15 +92,14 @@ final class TruncationGuard implements Reply {
                         .serving()
                         .counters()
                         .reportFailure(inbound.request().model(), ErrorCode.INVALID);
-                    fail(refusal(cut, Truncation.tokenLimit(response)));
+                    fail(refusal(cut, Truncation.tokenLimit(response), asked.isPresent()));
                   }
                 });
   }
 
-  private CompletableFuture<Boolean> findPermission(ModelInferResponse response) {
+  private CompletableFuture<Boolean> findPermission(
+      Optional<Boolean> asked, ModelInferResponse response) {
     try {
-      Optional<Boolean> asked =
-          Truncation.permissionOf(RawMessages.inferRequest(inbound.message()));
       if (asked.isPresent() || parts.serving().mayTruncate(inbound.request())) {
         return CompletableFuture.completedFuture(asked.orElse(true));
       }
@@ -102,25 +108,31 @@ final class TruncationGuard implements Reply {
           .served()
           .parameters(new Target(inbound.request().model(), version))
           .thenApply(pushed -> Boolean.parseBoolean(pushed.get(Truncation.PERMISSION)));
-    } catch (IOException | MalformedException e) {
+    } catch (MalformedException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private ServingError refusal(SortedSet<Integer> cut, long limit) {
+  private ServingError refusal(SortedSet<Integer> cut, long limit, boolean forbidden) {
     String model = inbound.request().model();
+    String remedy =
+        forbidden
+            ? "The request's own field \"truncate\": false forbids a cut. Split the text, or set that field to true"
+            : ("Split it, or let it be cut: send \"truncate\": true"
+                    + " (in \"parameters\" at /v2/models; --truncate for a command), or run `rhizome model truncate %s` for all"
+                    + " requests that do not forbid it")
+                .formatted(model);
     String message =
-        ("text %d%s exceeds the context length of model '%s'%s. Split it, or let it be cut: send \"truncate\": true"
-                + " (in \"parameters\" at /v2/models; --truncate for a command), or run `rhizome model truncate %s` for all"
-                + " requests that do not forbid it")
+        "text %d%s%s'%s'%s. %s"
             .formatted(
                 cut.first(),
                 cut.size() == 1 ? "" : " (and %d more)".formatted(cut.size() - 1),
+                Truncation.REFUSAL,
                 model,
                 limit == 0
                     ? ", which `rhizome model show` gives"
                     : ", which is %d tokens".formatted(limit),
-                model);
+                remedy);
     return new ServingError(ErrorCode.INVALID, message).because(Set.of(Reason.CONTEXT_EXCEEDED));
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,6 +57,10 @@ class LongTextsTest {
         .isEqualTo(isCut ? 200 : route.refusal());
     if (isCut) {
       assertThat(answer.headers().allValues("rhizome-truncated")).containsExactly("0");
+    } else if (more.contains("false")) {
+      assertThat(text)
+          .contains("text 0", "16 tokens", "own field")
+          .doesNotContain("model truncate");
     } else {
       assertThat(text).contains("text 0", "16 tokens", "rhizome model truncate minilm");
     }
@@ -87,6 +92,34 @@ class LongTextsTest {
 
       assertThat(answer.statusCode()).isEqualTo(200);
       assertThat(answer.headers().allValues("rhizome-truncated")).isEmpty();
+    }
+  }
+
+  @Test
+  void teisRouteNamesItsOwnField() throws Exception {
+    assertThat(new String(post("/embed?model=minilm", "{'inputs':['a','\\ud83d']}").body(), UTF_8))
+        .contains("text 1 of field 'inputs'");
+    assertThat(post("/embed?model=minilm", "{'inputs':['a'],'truncate':true}").statusCode())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void bytesThatAreNotUtf8AreRefusedWithoutTheParsersInternals() throws Exception {
+    for (Route route : ROUTES) {
+      String json =
+          route
+              .body()
+              .replace("MORE", "")
+              .replace("'a'", "'\u00ed\u00a0\u00bd'")
+              .replace('\'', '"');
+      HttpResponse<byte[]> answer =
+          node.send(
+              node.to(route.path())
+                  .POST(HttpRequest.BodyPublishers.ofString(json, ISO_8859_1))
+                  .build());
+
+      assertThat(answer.statusCode()).as("%s", route).isEqualTo(400);
+      assertThat(new String(answer.body(), UTF_8)).contains("UTF-8").doesNotContain("Source");
     }
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.features.engines.tenants;
 import com.fasterxml.jackson.core.JsonToken;
 import io.rhizome.node.core.engines.AdaptedRequest;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.protocol.MalformedException;
@@ -64,7 +65,7 @@ public final class StoredResponses {
           });
       return json.result();
     } catch (IOException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      throw JsonRequestBody.malformed(e);
     }
   }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.tenants;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.FormRequestBody;
+import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.ResponseOrigin;
@@ -109,10 +109,8 @@ final class TenantRequest {
         json.forEachMember(this::isRemoved, name -> editField(json, name), "");
       }
       edited = json.result();
-    } catch (JsonProcessingException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getOriginalMessage(), e);
     } catch (IOException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      throw JsonRequestBody.malformed(e);
     }
     Map<String, String> headers = headersWithoutSalt();
     if (!tensors) {
@@ -132,7 +130,7 @@ final class TenantRequest {
         json.forEachMember(name -> editSalt(json, name));
         body = json.result();
       } catch (IOException e) {
-        throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+        throw JsonRequestBody.malformed(e);
       }
     }
     return new EngineRequest(request.method(), request.path(), headersWithoutSalt(), body);

@@ -99,7 +99,7 @@ public final class OllamaRequest {
       return Fields.readTree(request.body(), requester)
           .map(asked -> translate(request, asked, thinks, clock));
     } catch (IOException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      throw JsonRequestBody.malformed(e);
     }
   }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.v1.JobResult;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -54,7 +55,10 @@ public final class JobResultWriter {
     ObjectNode line = JSON.createObjectNode().put("id", "batch_req_" + result.getItem());
     if (result.hasError()) {
       line.put("custom_id", result.getId()).putNull("response");
-      line.putObject("error").put("code", "failed").put("message", result.getError());
+      boolean tooLong = result.getError().contains(Truncation.REFUSAL);
+      line.putObject("error")
+          .put("code", tooLong ? "context_length_exceeded" : "failed")
+          .put("message", result.getError());
     } else {
       line.put("custom_id", result.getAnswer().getId());
       ObjectNode response =

@@ -8,6 +8,7 @@ import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.ByteBuffer;
@@ -47,16 +48,34 @@ final class InputTexts {
     }
     // A string of the text would be one more copy of it.
     ByteString.Output utf8 = ByteString.newOutput();
+    int characters = encode(json, utf8, field, texts.size());
+    tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + characters / CHARACTERS_PER_TOKEN);
+    texts.add(utf8.toByteString());
+  }
+
+  /** Skips a field's value, and refuses half a character in its text or its list of texts. */
+  static void skipWhole(String field, JsonParser json) throws IOException, MalformedException {
+    boolean list = json.currentToken() == JsonToken.START_ARRAY;
+    for (int i = 0; list ? json.nextToken() != JsonToken.END_ARRAY : i == 0; i++) {
+      if (json.currentToken() == JsonToken.VALUE_STRING) {
+        encode(json, OutputStream.nullOutputStream(), field, i);
+      }
+      json.skipChildren();
+    }
+  }
+
+  /** Writes the text at the parser's position, and returns its length in characters. */
+  private static int encode(JsonParser json, OutputStream utf8, String field, int index)
+      throws IOException, MalformedException {
     // An encoder of its own reports half a character. The writer's would put a question mark there.
     try (Writer writer = new OutputStreamWriter(utf8, StandardCharsets.UTF_8.newEncoder())) {
-      tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + json.getText(writer) / CHARACTERS_PER_TOKEN);
+      return json.getText(writer);
     } catch (CharacterCodingException e) {
       throw new MalformedException(
           "text %d of field '%s' has half a character (an unpaired surrogate); remove it, and split texts only between whole characters"
-              .formatted(texts.size(), field),
+              .formatted(index, field),
           e);
     }
-    texts.add(utf8.toByteString());
   }
 
   List<ByteString> texts() {

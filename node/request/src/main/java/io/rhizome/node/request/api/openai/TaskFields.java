@@ -29,7 +29,7 @@ final class TaskFields {
       json.nextToken();
       readObject(json, visitor);
     } catch (IOException e) {
-      throw new MalformedException("the body is not valid JSON: " + e.getMessage(), e);
+      throw JsonRequestBody.malformed(e);
     }
   }
 

@@ -85,6 +85,9 @@ public final class TeiRequest {
         || (field.equals("truncation_direction")
             && !TaskFields.word(json).equalsIgnoreCase("right"))) {
       unsupported = field;
+    } else if (field.equals("inputs") || field.equals("texts")) {
+      // A later error would have the field's new name.
+      InputTexts.skipWhole(field, json);
     }
     json.skipChildren();
     String name = RENAMED.get(field);

@@ -62,6 +62,15 @@ class BatchLineTest {
   }
 
   @Test
+  void anOverlongItemHasOpenAisCode() throws Exception {
+    String error = "text 0 exceeds the context length of model 'm', which is 16 tokens";
+    JobResult failed = JobResult.newBuilder().setError(error).setBatch(true).build();
+
+    assertThat(new String(JobResultWriter.line(failed), StandardCharsets.UTF_8))
+        .contains("\"code\":\"context_length_exceeded\"");
+  }
+
+  @Test
   void readsALineInAnyEncodingAndFieldOrder() throws Exception {
     for (byte[] saved :
         List.of(
