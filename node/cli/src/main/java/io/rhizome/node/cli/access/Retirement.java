@@ -97,12 +97,17 @@ final class Retirement {
   Optional<String> freeMesh(boolean force)
       throws IOException, StatusException, InterruptedException {
     List<String> lostJobs = lostJobs();
-    if (stopsAt(lostJobs, force)) {
+    boolean stopsAtJobs = stopsAt(lostJobs, force);
+    // An absent node has nothing to move, and its operator must see all that --force would lose.
+    if (stopsAtJobs && find(nodes()).filter(NodeChoice::isUp).isPresent()) {
       return Optional.of(REMEDY_OF_WORK);
     }
     List<String> lostModels = moveModels();
     if (stopsAt(lostModels, force)) {
       return remedyOfLoss();
+    }
+    if (stopsAtJobs) {
+      return Optional.of(REMEDY_OF_WORK);
     }
     NodeInfo node = find(nodes()).orElse(null);
     QueueRetirement queues = node == null ? null : new QueueRetirement(policy, node, limit, print);
