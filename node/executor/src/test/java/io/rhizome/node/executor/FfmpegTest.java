@@ -29,6 +29,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 public class FfmpegTest {
   private static final int RATE = 16_000;
 
+  /**
+   * An AAC encoder adds up to two frames of 1,024 samples at 44.1 kHz, which a node does not cut.
+   */
+  private static final int MAX_PADDING = 2 * 1_024 * RATE / 44_100;
+
   @TempDir Path directory;
 
   public static boolean isInstalled() throws InterruptedException {
@@ -56,7 +61,7 @@ public class FfmpegTest {
   void decodesAStereoTone(String name, String options) throws Exception {
     float[] samples = Recording.read(tone(name, options, 1), RATE, 1);
 
-    assertThat(samples.length).isCloseTo(RATE, within(400));
+    assertThat(samples.length).isBetween(RATE - 400, RATE + MAX_PADDING);
     double power = IntStream.range(4_000, 12_000).mapToDouble(i -> samples[i] * samples[i]).sum();
     assertThat(Math.sqrt(2 * power / 8_000)).isCloseTo(0.5, within(0.04));
     assertThat(IntStream.range(4_000, 12_000).filter(i -> samples[i] < 0 && samples[i + 1] >= 0))
@@ -70,7 +75,8 @@ public class FfmpegTest {
     ByteBuffer file = ByteBuffer.allocate(10 + 128 + sound.remaining());
     file.put(new byte[] {'I', 'D', '3', 3, 0, 0, 0, 0, 1, 0}).put(new byte[128]).put(sound);
 
-    assertThat(Recording.read(file.flip(), RATE, 1).length).isCloseTo(RATE, within(400));
+    assertThat(Recording.read(file.flip(), RATE, 1).length)
+        .isBetween(RATE - 400, RATE + MAX_PADDING);
   }
 
   @Test
