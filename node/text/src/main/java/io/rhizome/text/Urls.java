@@ -20,8 +20,12 @@ public final class Urls {
   private static final Pattern AUTHORITY =
       Pattern.compile("(?:(.*)@)?(\\w[\\w.-]*|\\[[^\\]]+])(?::(\\d{0,5}))?");
 
-  /** Reaches to the last at sign of a URL, because a password may have any character unescaped. */
-  private static final Pattern LOGIN = Pattern.compile("://(\\S*|[^/=]*)@");
+  /** A host that a query follows. An at sign in that query ends no login. */
+  private static final String HOST_AND_QUERY = "[\\w.-]+(?::\\d+)?(?:/[^?@\\s]*)?\\?[^@\\s]*=";
+
+  /** Reaches to the last other at sign, because a password may have any character unescaped. */
+  private static final Pattern LOGIN =
+      Pattern.compile("://(?!%s)(\\S*?(?=@%<s)|\\S*|[^/=]*)@".formatted(HOST_AND_QUERY));
 
   private Urls() {}
 

@@ -24,5 +24,7 @@ class UrlsTest {
   void hidesLoginsAndNothingElse() {
     assertThat(Urls.withoutLogins("http://a:1 only=m@q4,http://u:p@/,#x@b:2,https://token@c"))
         .isEqualTo("http://a:1 only=m@q4,http://***@b:2,https://***@c");
+    assertThat(Urls.withoutLogins("https://a:1/v?token=x@y https://u:p@b?token=x@y"))
+        .isEqualTo("https://a:1/v?token=x@y https://***@b?token=x@y");
   }
 }
