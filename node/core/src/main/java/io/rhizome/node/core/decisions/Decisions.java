@@ -47,6 +47,11 @@ public final class Decisions {
     return register;
   }
 
+  /** Returns the executor that saves decisions, for the files that belong with them. */
+  public Executor writer() {
+    return writer;
+  }
+
   /** Adds a listener for changes, also those from peers. It must neither block nor take a lock. */
   public void onChange(Consumer<Decision> listener) {
     listeners.add(listener);

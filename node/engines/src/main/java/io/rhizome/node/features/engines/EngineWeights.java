@@ -100,7 +100,7 @@ final class EngineWeights {
     this.http = http;
     this.ports = ports;
     this.onStale = onStale;
-    this.file = new HeldWeightsFile(state, ports.threads().blocking());
+    this.file = new HeldWeightsFile(state, ports.decisions().writer());
     this.keeper =
         new WeightsKeeper(
             ports.membership().get().self(), ports.decisions().register(), file.content());
