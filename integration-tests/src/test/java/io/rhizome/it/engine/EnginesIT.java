@@ -228,12 +228,15 @@ final class EnginesIT {
     assertThat(client.out()).contains("openai client: all as expected");
   }
 
+  /** Either engine may answer, and only vLLM takes a salt for its prompt cache. */
   @Test
-  void requestsPassByteForByteExceptForTheModelName() throws IOException, InterruptedException {
+  void requestsPassByteForByteExceptForTheModelNameAndTheSalt()
+      throws IOException, InterruptedException {
     String body = "{ \"input\" : [1.50e2,\"Z\\u00fcrich\"],\"input\":null , \"model\":\"%s\"\t}";
     HttpResponse<String> echoed =
         send("/v1/responses?x=%20y", body.formatted(MODEL), BodyHandlers.ofString());
-    assertThat(echoed.body()).isEqualTo(body.formatted(OWN_NAME));
+    String unsalted = echoed.body().replaceFirst(",\"cache_salt\":\"[0-9a-f]{64}\"}$", "}");
+    assertThat(unsalted).isEqualTo(body.formatted(OWN_NAME));
   }
 
   @Test
