@@ -30,6 +30,6 @@ USER rhizome
 VOLUME /data
 # HTTP and gRPC for clients; gRPC and gossip for peers.
 EXPOSE 8000/tcp 8001/tcp 7700/tcp 7700/udp
-HEALTHCHECK --interval=15s --timeout=30s --start-period=30s --retries=2 CMD ["rhizome", "health", "/data"]
+HEALTHCHECK --interval=15s --timeout=30s --start-period=30s --retries=2 CMD ["rhizome", "node", "health", "/data"]
 ENTRYPOINT ["rhizome"]
 CMD ["up", "/data"]

@@ -2,7 +2,7 @@
 # Five nodes in three sites, each a container, on a network of their own. From the root of a checkout:
 #
 #   deploy/image
-#   deploy/rhizome init --hosts node-1,node-2,node-3,node-4,node-5 --sites north,south,east mesh
+#   deploy/rhizome mesh init --hosts node-1,node-2,node-3,node-4,node-5 --sites north,south,east mesh
 #   export RHIZOME_USER=$(id -u):$(id -g)     # the owner of ./mesh, which holds the nodes' keys
 #   docker compose -f deploy/compose.yaml --project-directory . up -d
 #
@@ -13,7 +13,7 @@
 #   printf 'kind: Mesh\nname: mesh\nspec: {clients: open}\n' > mesh/open.yaml
 #   deploy/rhizome apply -f mesh/open.yaml
 #
-#   deploy/rhizome nodes                      # node-1; node-2 to node-5 are at 127.0.0.1:8011, 8021 ...
+#   deploy/rhizome node ls                    # node-1; node-2 to node-5 are at 127.0.0.1:8011, 8021 ...
 #   deploy/rhizome model push deploy/models/digits.pt --name digits \
 #       --input 'pixels:FP32[-1,1,8,8]' --output 'logits:FP32[-1,10]'
 #

@@ -105,7 +105,7 @@ public final class LocalMesh extends RealMesh {
   /** Runs {@code init} and returns this mesh. Closes the mesh if that fails. */
   private LocalMesh init(int count, List<String> options, CommandLine commandLine)
       throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of("init", "--nodes", String.valueOf(count)));
+    List<String> words = new ArrayList<>(List.of("mesh", "init", "--nodes", String.valueOf(count)));
     words.addAll(options);
     words.addAll(List.of("--api-port", String.valueOf(ports.api())));
     words.addAll(List.of("--http-port", String.valueOf(ports.http())));

@@ -166,6 +166,7 @@ final class AccessIT {
     String guess = Files.writeString(mesh.directory().resolve("guess.json"), "{}").toString();
     assertThat(
             mesh.command(
+                    "model",
                     "explain",
                     "digits",
                     "--tenant",
@@ -192,13 +193,13 @@ final class AccessIT {
             "--operator-key",
             mesh.node(HOLDER).directory().resolve("identity/node.key").toString());
     assertThat(applied.err()).contains("PERMISSION_DENIED");
-    assertThat(mesh.operate(HOLDER, "get").out()).doesNotContain("Tenant/mine");
+    assertThat(mesh.operate(HOLDER, "policy", "ls").out()).doesNotContain("Tenant/mine");
   }
 
   @Test
   void acceptsAClientCertificateInsteadOfASecret() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
-    mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
+    mesh.command("mesh", "init", "--nodes", "1", strange.toString()).orThrow();
     String file = strange.resolve("node-1/identity/node.key").toString();
     String[] status = {"status", "--node", secureAddress, "--client-key", file};
     assertThat(mesh.command(status).err())
@@ -228,7 +229,7 @@ final class AccessIT {
   @Test
   void theAuditNamesTheKeyAndHoldsNoSecret() throws IOException, InterruptedException {
     String key = key("acme", "client");
-    assertThat(mesh.operate(HOLDER, "audit").out())
+    assertThat(mesh.operate(HOLDER, "policy", "audit").out())
         .contains("create ApiKey/" + key.substring(5, 21) + " (it, client of tenant acme)")
         .doesNotContain(key.substring(22));
   }
@@ -239,9 +240,15 @@ final class AccessIT {
     assertThat(mesh.command("status", "--node", holder).err()).contains("not " + idOfHolder);
     String plain = "plain://" + mesh.node(SECURE).address();
     assertThat(mesh.command("status", "--node", plain).err()).contains("if it speaks TLS");
-    assertThat(mesh.rhizome("health", mesh.node(SECURE).directory().toString()).orThrow().out())
+    assertThat(
+            mesh.rhizome("node", "health", mesh.node(SECURE).directory().toString())
+                .orThrow()
+                .out())
         .contains("SERVING");
-    assertThat(mesh.rhizome("health", mesh.node(HOLDER).directory().toString()).orThrow().out())
+    assertThat(
+            mesh.rhizome("node", "health", mesh.node(HOLDER).directory().toString())
+                .orThrow()
+                .out())
         .contains("SERVING");
   }
 }

@@ -173,9 +173,9 @@ final class AdminRestIT {
 
   @Test
   void topListsNodesAndModelsForAViewerOnly() throws Exception {
-    assertThat(mesh.ask(ENTRY, "top", "--once", "--api-key", viewer).orThrow().out())
+    assertThat(mesh.ask(ENTRY, "mesh", "top", "--once", "--api-key", viewer).orThrow().out())
         .contains("2 of 2 nodes up", "node-2 *", "digits:1");
-    assertThat(mesh.ask(ENTRY, "top", "--once").err()).contains("UNAUTHENTICATED");
+    assertThat(mesh.ask(ENTRY, "mesh", "top", "--once").err()).contains("UNAUTHENTICATED");
   }
 
   @Test
@@ -222,7 +222,8 @@ final class AdminRestIT {
     assertThat(send(proposal(mesh.node(ENTRY).key(), plan(first))).statusCode()).isEqualTo(403);
     apply(first);
 
-    assertThat(mesh.operate(HOLDER, "get", "Site/lab", "-o", "yaml").out()).contains("region: eu");
+    assertThat(mesh.operate(HOLDER, "policy", "ls", "Site/lab", "-o", "yaml").out())
+        .contains("region: eu");
   }
 
   @Test

@@ -25,7 +25,7 @@ final class CliIT {
   @Test
   void showsNodesModelsAndStatusAsJson(LocalMesh mesh) throws Exception {
     String address = mesh.node(BYSTANDER).address();
-    Command nodes = mesh.rhizome("nodes", "--json", "--node", address).orThrow();
+    Command nodes = mesh.rhizome("node", "ls", "--json", "--node", address).orThrow();
     assertThat(nodes.json().isEmpty()).isFalse();
     assertThat(mesh.nodes()).allSatisfy(node -> assertThat(nodes.out()).contains(node.address()));
     Command models = mesh.rhizome("model", "ls", "--json", "--node", address).orThrow();
@@ -68,7 +68,7 @@ final class CliIT {
   @Test
   void namesAnUnreachableAddress(LocalMesh mesh) throws Exception {
     int port = PortPlan.freeTcpPort();
-    assertFailed(mesh.rhizome("nodes", "--node", "127.0.0.1:" + port), String.valueOf(port));
+    assertFailed(mesh.rhizome("node", "ls", "--node", "127.0.0.1:" + port), String.valueOf(port));
   }
 
   @Test

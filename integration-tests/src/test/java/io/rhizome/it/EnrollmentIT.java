@@ -113,7 +113,7 @@ final class EnrollmentIT {
 
   private List<String> names(int asked) throws IOException, InterruptedException {
     List<String> names = new ArrayList<>();
-    for (JsonNode node : json(asked, "nodes").get("nodes")) {
+    for (JsonNode node : json(asked, "node", "ls").get("nodes")) {
       if (List.of("ALIVE", "SUSPECT").contains(node.get("status").asText())) {
         names.add(node.path("labels").path("name").asText());
       }
@@ -182,7 +182,7 @@ final class EnrollmentIT {
   @Test
   void refusesToStartWithTheAdmissionsOfAnotherMesh() throws IOException, InterruptedException {
     Path other = mesh.directory().resolve("other");
-    mesh.command("init", "--nodes", "1", other.toString()).orThrow();
+    mesh.command("mesh", "init", "--nodes", "1", other.toString()).orThrow();
     Path policy = Files.createDirectories(other.resolve("node-1/policy"));
     Files.copy(mesh.node(2).directory().resolve("policy/admissions"), policy.resolve("admissions"));
 
@@ -196,7 +196,7 @@ final class EnrollmentIT {
   @Test
   void anUnadmittedKeyMayOnlyCallTheJoinService() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
-    mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
+    mesh.command("mesh", "init", "--nodes", "1", strange.toString()).orThrow();
     KeyFile stranger = KeyFile.read(strange.resolve("node-1/identity/node.key"));
     KeyFile node = mesh.node(2).key();
     String address = json(2, "status").get("mesh_address").asText();
@@ -276,7 +276,8 @@ final class EnrollmentIT {
     mesh.node(i).terminate();
     mesh.node(i).awaitExit(LIMIT);
 
-    mesh.rhizome("replace-key", directory.toString(), "--node", mesh.node(2).address()).orThrow();
+    mesh.rhizome("node", "replace-key", directory.toString(), "--node", mesh.node(2).address())
+        .orThrow();
     mesh.restart(i);
 
     awaitServed(i);

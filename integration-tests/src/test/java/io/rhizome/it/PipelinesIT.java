@@ -401,13 +401,13 @@ final class PipelinesIT {
       await()
           .until(
               () ->
-                  mesh.operate(CLOUD, "revoke", holder, "--dry-run")
+                  mesh.operate(CLOUD, "node", "revoke", holder, "--dry-run")
                       .out()
                       .contains("20 queued result(s) for sink books"));
-      await().until(() -> mesh.tryToOperate(CLOUD, "diff", "-f", named).exit() == 0);
-      assertThat(mesh.tryToOperate(CLOUD, "delete", "Pipeline/ledger").err())
+      await().until(() -> mesh.tryToOperate(CLOUD, "policy", "diff", "-f", named).exit() == 0);
+      assertThat(mesh.tryToOperate(CLOUD, "policy", "rm", "Pipeline/ledger").err())
           .contains(holder + " has 20 queued result(s) for sink books", "--force");
-      mesh.operate(1, "delete", "Pipeline/ledger", "--force");
+      mesh.operate(1, "policy", "rm", "Pipeline/ledger", "--force");
       await()
           .until(
               () ->
@@ -416,7 +416,7 @@ final class PipelinesIT {
                       .contains("would delete 20"));
       mesh.operate(1, "apply", "-f", named);
 
-      assertThat(mesh.operate(CLOUD, "retire", holder).out())
+      assertThat(mesh.operate(CLOUD, "node", "retire", holder).out())
           .contains("sink books of pipeline ledger", "retired");
       NodeProcess retired =
           mesh.nodes().stream()

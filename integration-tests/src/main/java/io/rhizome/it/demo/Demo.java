@@ -292,7 +292,7 @@ public final class Demo {
     String proof = " --operator-key " + mesh.operatorKey();
     NodeProcess victim = mesh.node(PUSHED_TO);
     List<String> commands = new ArrayList<>();
-    commands.add(rhizome + "nodes" + entry);
+    commands.add(rhizome + "node ls" + entry);
     commands.add(rhizome + "model ls" + entry);
     commands.add(
         rhizome

@@ -70,6 +70,7 @@ public final class WanMesh extends RealMesh {
           String sites = commaList(founders, host -> host.site().name());
           List<String> init =
               List.of(
+                  "mesh",
                   "init",
                   "--no-default-placement",
                   "--hosts",

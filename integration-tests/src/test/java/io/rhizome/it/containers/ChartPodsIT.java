@@ -203,7 +203,7 @@ final class ChartPodsIT {
   private void rejoinAfterRevocation(ChartCluster main, Map<String, String> before)
       throws Exception {
     String node = "main-rhizome-2";
-    operate(List.of("retire", node));
+    operate(List.of("node", "retire", node));
     main.remove(2);
     Directories.delete(main.claims(2));
     main.start(2);

@@ -95,6 +95,7 @@ final class ContainerMesh implements AutoCloseable {
     List<String> names = Stream.iterate(1, i -> i + 1).limit(nodes).map(i -> "node-" + i).toList();
     rhizome(
         List.of(
+            "mesh",
             "init",
             "--no-default-placement",
             "--hosts",

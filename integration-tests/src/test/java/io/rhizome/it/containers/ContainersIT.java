@@ -71,7 +71,7 @@ final class ContainersIT {
     assertThat(mesh().inside(BYSTANDER, "id", "-u").strip()).isNotEqualTo("0");
     assertThat(mesh().inside(BYSTANDER, "sh", "-c", "touch /opt/x 2>&1 || true"))
         .contains("Read-only file system");
-    assertThat(mesh().inside(BYSTANDER, "rhizome", "nodes")).contains("node-5");
+    assertThat(mesh().inside(BYSTANDER, "rhizome", "node", "ls")).contains("node-5");
     mesh().awaitHealthy(BYSTANDER);
   }
 

@@ -99,7 +99,7 @@ final class EnginesIT {
     mesh.awaitHolders(WORDY, 1);
     Awaitility.await("a founded mesh")
         .atMost(LIMIT)
-        .until(() -> mesh.tryToOperate(1, "certify", "--new-authority").exit() == 0);
+        .until(() -> mesh.tryToOperate(1, "node", "certify", "--new-authority").exit() == 0);
     Path policy = mesh.directory().resolve("keys.yaml");
     Files.writeString(policy, KEYS_ONLY);
     mesh.operate(1, "apply", "-f", policy.toString());

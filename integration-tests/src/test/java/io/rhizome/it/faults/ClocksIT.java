@@ -83,7 +83,7 @@ final class ClocksIT {
       policy.apply(leader % NODES + 1, site).orThrow();
       policy.awaitSite(all(), site);
     }
-    assertThat(mesh.operate(1, "audit").out()).contains("1970-01-01");
+    assertThat(mesh.operate(1, "policy", "audit").out()).contains("1970-01-01");
     assertThat(policy.leader()).as("who leads").isEqualTo(leader);
     assertThat(policy.term(1)).as("the term").isEqualTo(term);
 

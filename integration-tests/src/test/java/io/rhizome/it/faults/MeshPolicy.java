@@ -129,7 +129,7 @@ final class MeshPolicy {
     Awaitility.await()
         .atMost(LIMIT)
         .until(() -> ask(at).filter(status -> status.getVersion() >= version).isPresent());
-    mesh.operate(at, "get", "Site/" + site);
+    mesh.operate(at, "policy", "ls", "Site/" + site);
   }
 
   /** Returns when each of these nodes shows that site. */

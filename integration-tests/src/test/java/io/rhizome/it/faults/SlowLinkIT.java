@@ -107,6 +107,6 @@ final class SlowLinkIT {
   }
 
   private static String site(LocalMesh mesh, int node) throws IOException, InterruptedException {
-    return mesh.operate(node, "get", "Site/far", "--json").out().replace(" ", "");
+    return mesh.operate(node, "policy", "ls", "Site/far", "--json").out().replace(" ", "");
   }
 }

@@ -152,6 +152,7 @@ final class FirstStepsIT {
     Command init =
         run(
             List.of(
+                "mesh",
                 "init",
                 "--hosts=" + HOST,
                 "--api-port=" + ports.api(),
@@ -205,6 +206,7 @@ final class FirstStepsIT {
 
     run(
         List.of(
+            "node",
             "certify",
             "node-1",
             "--host=" + OTHER_HOST,
@@ -221,6 +223,7 @@ final class FirstStepsIT {
     Command replaced =
         run(
             List.of(
+                "node",
                 "certify",
                 "--new-authority",
                 "--node=" + HOST + ":" + ports.api(),

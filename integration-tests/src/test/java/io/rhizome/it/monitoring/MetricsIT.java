@@ -85,7 +85,7 @@ final class MetricsIT {
     mesh.operate(BYSTANDER, "apply", "-f", route.toString());
     Awaitility.await()
         .atMost(LIMIT)
-        .until(() -> mesh.tryToOperate(BYSTANDER, "get", "Route/once").exit() == 0);
+        .until(() -> mesh.tryToOperate(BYSTANDER, "policy", "ls", "Route/once").exit() == 0);
   }
 
   @AfterAll

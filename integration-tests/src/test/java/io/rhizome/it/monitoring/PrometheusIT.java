@@ -122,7 +122,7 @@ final class PrometheusIT {
         """
                 .formatted(servers.alertmanagerUrl(), servers.webhookUrl()));
     mesh.operate(2, "apply", "-f", policy.toString());
-    mesh.operate(2, "pause");
+    mesh.operate(2, "node", "pause");
 
     await()
         .until(
@@ -149,7 +149,7 @@ final class PrometheusIT {
                     .at("/data/result")
                     .isEmpty());
 
-    mesh.operate(2, "resume");
+    mesh.operate(2, "node", "resume");
     assertThat(mesh.operate(2, "alert", "test", "hook").out()).contains("took a test alert");
     assertThat(mesh.operate(2, "alert", "silence", "disk-full", "--for", "1h").out())
         .contains("ends at");

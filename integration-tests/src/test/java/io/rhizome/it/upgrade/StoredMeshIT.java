@@ -223,7 +223,7 @@ final class StoredMeshIT {
 
   /** The resources that node i shows, as {@code KIND/NAME}; none if it does not answer. */
   static List<String> resources(LocalMesh mesh, int i) throws IOException, InterruptedException {
-    Command shown = mesh.tryToOperate(i, "get", "--json");
+    Command shown = mesh.tryToOperate(i, "policy", "ls", "--json");
     List<String> names = new ArrayList<>();
     if (shown.exit() == 0) {
       shown

@@ -97,7 +97,7 @@ final class NatIT {
       assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
     }
     assertThat(holder.operate("status").out()).containsPattern("relays +node-., node-.");
-    assertThat(caller.operate("nodes").out()).containsPattern("node-3 .* via node-");
+    assertThat(caller.operate("node", "ls").out()).containsPattern("node-3 .* via node-");
     assertThat(seen(far, near).getRelaysList()).isEmpty();
   }
 
@@ -177,7 +177,7 @@ final class NatIT {
     far.tryToApply(inEurope("a")).orThrow();
     await("the zone", () -> caller.post(INFER, image).statusCode() == 200);
 
-    far.operate("delete", "Route/eu");
+    far.operate("policy", "rm", "Route/eu");
     await("no route", () -> near.post(INFER, image).statusCode() == 200);
   }
 

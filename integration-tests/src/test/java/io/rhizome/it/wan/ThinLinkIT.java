@@ -41,7 +41,7 @@ final class ThinLinkIT {
             .atMost(LIMIT)
             .untilAsserted(
                 () ->
-                    assertThat(aboard.operate("nodes", "--links").out())
+                    assertThat(aboard.operate("node", "ls", "--links").out())
                         .containsPattern("node-1 +port +ship .* thin +\\d+ B/s .* GB .*gossip \\d+")
                         .containsPattern("node-2 +ship +port .* thin "));
 

@@ -156,7 +156,7 @@ final class WanBedIT {
       var answer = joined.client().infer(digits.rawRequest(0), Duration.ofMinutes(1));
       assertThat(digits.isRight(0, answer)).isTrue();
       assertThat(joined.get("/metrics").body()).contains("rhizome_members");
-      assertThat(joined.operate("nodes").out()).contains(a1.address());
+      assertThat(joined.operate("node", "ls").out()).contains(a1.address());
     }
   }
 

@@ -49,7 +49,7 @@ final class WanJoinIT {
                       .contains("needs an API key"));
 
       far.setLink(WanLink.ofMillis(10));
-      founder.operate("certify", "node-2");
+      founder.operate("node", "certify", "node-2");
       String model = Checkout.find().root().resolve("deploy/models/digits.onnx").toString();
       founder.operate("model", "push", model, "--name", "digits", "--on", "node-2");
       assertThat(founder.operate("model", "show", "digits", "--on", "node-2").out())

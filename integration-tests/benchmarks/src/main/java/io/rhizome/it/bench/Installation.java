@@ -51,7 +51,7 @@ public final class Installation implements AutoCloseable {
   /**
    * Installs a version and creates its mesh, without starting the nodes.
    *
-   * @param options further options of {@code rhizome init}
+   * @param options further options of {@code rhizome mesh init}
    */
   public static Installation create(
       Checkout checkout, Version version, int nodes, String... options)

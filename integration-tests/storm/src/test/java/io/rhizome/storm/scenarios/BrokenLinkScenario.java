@@ -36,7 +36,7 @@ final class BrokenLinkScenario implements Scenario {
       awaitStatus(mesh, far, key, 401);
 
       world.network().links().cutOneWay(near.name(), far.name());
-      mesh.awaitOutput(voter, "via " + mesh.node(third), "nodes");
+      mesh.awaitOutput(voter, "via " + mesh.node(third), "node", "ls");
       digits.classify(voter, 2);
       mesh.apply(voter, "{kind: Placement, name: all, spec: {model: digits, replicas: {min: 3}}}");
       mesh.awaitHolders(Digits.MODEL, 3);

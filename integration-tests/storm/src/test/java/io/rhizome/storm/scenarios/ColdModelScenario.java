@@ -73,7 +73,7 @@ final class ColdModelScenario implements Scenario {
     for (int i : mesh.all()) {
       mesh.eventually(
           () -> {
-            JsonNode route = mesh.json(i, "explain", Digits.MODEL);
+            JsonNode route = mesh.json(i, "model", "explain", Digits.MODEL);
             assertThat(route.toString()).contains("chosen; cold: must load the model first");
             chosen.add(route.get("chosen").asText());
           });

@@ -16,7 +16,7 @@ final class DefaultPlacementScenario implements Scenario {
       mesh.start();
       // A node takes no standby before it has the Placement, so another node would get it.
       for (int i : mesh.all()) {
-        mesh.awaitOutput(i, "rhizome-default", "get", "Placement");
+        mesh.awaitOutput(i, "rhizome-default", "policy", "ls", "Placement");
       }
       unloadAndRemovalReachTheStandby(mesh);
       oldVersionsGoFromTheWholeMeshUnlessPinnedOrNamed(mesh);
@@ -45,7 +45,7 @@ final class DefaultPlacementScenario implements Scenario {
     for (int version = 1; version <= 5; version++) {
       push(mesh, "daily", "--version", Integer.toString(version));
     }
-    mesh.operate(1, "pin", "daily", "--model-version", "1");
+    mesh.operate(1, "model", "pin", "daily", "--model-version", "1");
     mesh.apply(1, "{kind: Model, name: frozen, spec: {model: daily, versions: [2]}}");
     awaitCopies(mesh, 1, "daily", 5, "EVICTED", 2);
 
@@ -95,7 +95,7 @@ final class DefaultPlacementScenario implements Scenario {
     assertThat(mesh.operate(1, "placement", "status").out())
         .contains("'twice' version 2 is not placed");
 
-    mesh.operate(1, "delete", "Placement/rhizome-default");
+    mesh.operate(1, "policy", "rm", "Placement/rhizome-default");
     mesh.eventually(
         () ->
             assertThat(push(mesh, "alone", "--version", "1").err())

@@ -40,7 +40,7 @@ final class EnrollmentScenario implements Scenario {
     mesh.kill(1);
     int i = mesh.join("a", token, "--label", "region=us");
     awaitServed(mesh, digits, i);
-    assertThat(mesh.json(i, "nodes").toString()).contains("\"region\":\"us\"");
+    assertThat(mesh.json(i, "node", "ls").toString()).contains("\"region\":\"us\"");
     mesh.restart(1);
     mesh.eventually(() -> assertThat(usable(mesh, 1)).contains(mesh.node(i).name()));
 
@@ -54,9 +54,9 @@ final class EnrollmentScenario implements Scenario {
   private static void aRevokedNodeIsRejected(ScriptedMesh mesh, Digits digits, int i)
       throws Exception {
     mesh.awaitVoters(FIRST_NODES.size());
-    mesh.operate(i, "health");
+    mesh.operate(i, "node", "health");
     infer(mesh, digits, i).orThrow();
-    mesh.operate(2, "revoke", mesh.node(i).name(), "--reason", "stolen");
+    mesh.operate(2, "node", "revoke", mesh.node(i).name(), "--reason", "stolen");
 
     mesh.eventually(() -> ScriptedMesh.assertFailed(infer(mesh, digits, i)));
     for (int asked : FIRST_NODES) {
@@ -66,7 +66,7 @@ final class EnrollmentScenario implements Scenario {
     }
     assertThat(mesh.log(i)).noneMatch(line -> line.contains(NEW_KEY));
     mesh.eventually(() -> assertWarnsOfRevocation(mesh, i));
-    ScriptedMesh.assertFailed(mesh.tryToOperate(i, "health"));
+    ScriptedMesh.assertFailed(mesh.tryToOperate(i, "node", "health"));
   }
 
   private static void aRevokedNodeCannotRejoin(ScriptedMesh mesh, Digits digits, int i)
@@ -76,14 +76,14 @@ final class EnrollmentScenario implements Scenario {
     assertThat(infer(mesh, digits, i).err()).contains("revoked: stolen");
     assertWarnsOfRevocation(mesh, i);
     assertThat(usable(mesh, 2)).hasSameElementsAs(FIRST_NAMES);
-    assertThat(mesh.json(2, "audit").toString()).contains("Revoked/");
+    assertThat(mesh.json(2, "policy", "audit").toString()).contains("Revoked/");
     mesh.kill(i);
   }
 
   private static void aNodeThatMissedAMeshKeyRotationRejoins(ScriptedMesh mesh, Digits digits)
       throws Exception {
     mesh.kill(3);
-    mesh.operate(2, "rotate-key");
+    mesh.operate(2, "mesh", "rotate-key");
     mesh.eventually(() -> assertThat(usable(mesh, 2)).doesNotContain("node-3"));
     mesh.restart(3);
     mesh.eventually(() -> assertThat(usable(mesh, 2)).contains("node-3"));

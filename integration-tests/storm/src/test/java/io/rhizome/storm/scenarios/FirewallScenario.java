@@ -24,11 +24,11 @@ final class FirewallScenario implements Scenario {
       world.network().links().dialOutOnly(mesh.node(2).name(), true);
       digits.classify(1, 0);
       mesh.awaitOutput(
-          1, "node-2 +dialled by the peer +the peer can only dial out", "nodes", "--links");
+          1, "node-2 +dialled by the peer +the peer can only dial out", "node", "ls", "--links");
       digits.classify(1, 1);
 
       world.network().links().dialOutOnly(mesh.node(2).name(), false);
-      mesh.awaitOutput(1, "node-2 +direct to ", "nodes", "--links");
+      mesh.awaitOutput(1, "node-2 +direct to ", "node", "ls", "--links");
       world.network().blockTcp(mesh.node(1).host(), mesh.node(2).host(), true);
       assertThat(digits.send(1, 2).status()).isNotEqualTo(200);
       mesh.awaitOutput(1, "node-2 gossips, but takes no calls from node node-1", "status");

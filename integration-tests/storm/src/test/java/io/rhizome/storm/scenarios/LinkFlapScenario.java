@@ -61,7 +61,7 @@ final class LinkFlapScenario implements Scenario {
           .links()
           .partition(List.of(entry), List.of(mesh.node(2).name(), mesh.node(3).name()));
       Duration cut = world.now();
-      assertThat(mesh.operate(1, "nodes").out()).contains("node-3");
+      assertThat(mesh.operate(1, "node", "ls").out()).contains("node-3");
       assertThat(world.now().minus(cut)).as("the wait for the nodes").isLessThan(OPERATOR_WAIT);
       Duration asked = world.now();
       assertThat(mesh.admin(1, "reports?live=true").get("missing")).isNotEmpty();

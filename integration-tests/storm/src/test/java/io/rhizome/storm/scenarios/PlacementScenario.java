@@ -38,7 +38,7 @@ final class PlacementScenario implements Scenario {
     mesh.apply(2, POLICY);
     mesh.awaitHolders(Digits.MODEL, 2);
     assertThat(mesh.operate(2, "placement", "status").out()).contains("node-1 (pinned)");
-    mesh.operate(1, "unpin", Digits.MODEL);
+    mesh.operate(1, "model", "unpin", Digits.MODEL);
   }
 
   private static void copiesFollowLoadAndSurviveNodeLoss(ScriptedMesh mesh, Digits digits)
@@ -55,7 +55,7 @@ final class PlacementScenario implements Scenario {
       awaitCopies(mesh, entry, holders -> Collections.disjoint(holders, first));
 
       // After the drain, the entry's clients depend on the holder that dies next.
-      assertThat(mesh.operate(entry, "drain").out()).contains("drained");
+      assertThat(mesh.operate(entry, "node", "drain").out()).contains("drained");
       mesh.kill(awaitCopies(mesh, entry, holders -> !holders.contains(entry)).get(0));
       load.awaitAnswers(200);
     }

@@ -37,7 +37,7 @@ final class ReportsScenario implements Scenario {
       mesh.stop(ENTRY);
       mesh.restart(ENTRY);
 
-      assertThat(mesh.operate(ENTRY, "events").out())
+      assertThat(mesh.operate(ENTRY, "mesh", "events").out())
           .containsOnlyOnce("node node-1 at site s stopped answering")
           .containsOnlyOnce("site s is away");
       mesh.eventually(

@@ -44,12 +44,14 @@ final class RetirementScenario implements Scenario {
       for (int i : mesh.all()) {
         mesh.awaitOutput(i, "second \\*", "operator", "ls");
       }
-      assertThat(mesh.operate(2, "revoke", "operator", "--operator", "--dry-run").out())
+      assertThat(mesh.operate(2, "node", "revoke", "operator", "--operator", "--dry-run").out())
           .containsPattern("digits version 1 \\(\\w+\\) on node-1 has this key's signature");
       assertThat(mesh.operate(2, "model", "sign").out())
           .containsPattern("signed digits version 1 \\(\\w+\\) on node-1")
           .containsPattern("signed logbook version 1 \\(\\w+\\) on node-3");
-      assertThat(mesh.operate(2, "revoke", "operator", "--operator", "--reason", "leaked").out())
+      assertThat(
+              mesh.operate(2, "node", "revoke", "operator", "--operator", "--reason", "leaked")
+                  .out())
           .contains("Operator/operator revoked")
           .doesNotContain("signature");
       load.awaitAnswers(20);
@@ -65,15 +67,15 @@ final class RetirementScenario implements Scenario {
   private static void aLostSiteStaysListedAfterARestartAndOnANodeThatJoinsLater(ScriptedMesh mesh)
       throws Exception {
     mesh.kill(3);
-    mesh.awaitOutput(1, "node-3 +\\w+ +dead, last seen", "nodes");
+    mesh.awaitOutput(1, "node-3 +\\w+ +dead, last seen", "node", "ls");
     mesh.stop(1);
     mesh.stop(2);
     mesh.restart(List.of(2, 1));
-    mesh.eventually(() -> mesh.operate(1, "rotate-key"));
+    mesh.eventually(() -> mesh.operate(1, "mesh", "rotate-key"));
     mesh.join("a", mesh.operate(1, "token", "create").out().strip());
 
     for (int i : List.of(1, 4)) {
-      mesh.awaitOutput(i, "node-3 +\\w+ +dead, last seen 20\\S+Z +s\\b", "nodes");
+      mesh.awaitOutput(i, "node-3 +\\w+ +dead, last seen 20\\S+Z +s\\b", "node", "ls");
       mesh.awaitOutput(i, "3 usable of 4", "status");
       mesh.eventually(() -> assertShowsTheLostSite(mesh, i));
     }
@@ -84,10 +86,10 @@ final class RetirementScenario implements Scenario {
   private static void assertShowsTheLostSite(ScriptedMesh mesh, int i) {
     assertThat(mesh.operate(i, "status").out())
         .contains("no node of site s is in reach: node-3", "model logbook is down");
-    assertThat(mesh.operate(i, "top", "--once").out()).contains("3 of 4 nodes up");
+    assertThat(mesh.operate(i, "mesh", "top", "--once").out()).contains("3 of 4 nodes up");
     assertThat(mesh.operate(i, "model", "ls").out())
         .containsPattern("logbook +1 +\\w+ +\\(down\\).* node-3");
-    assertThat(mesh.operate(i, "nodes", "--links").err()).contains("no report from node-3");
+    assertThat(mesh.operate(i, "node", "ls", "--links").err()).contains("no report from node-3");
     assertThat(mesh.get(i, "/v2/models/" + AT_LOST_SITE).status()).isEqualTo(503);
     assertThat(mesh.get(i, "/metrics").text()).contains("rhizome_members{status=\"dead\"} 1");
     assertThat(mesh.get(i, "/admin/v1/mesh").text()).contains("\"site\":\"s\"");
@@ -95,15 +97,15 @@ final class RetirementScenario implements Scenario {
 
   private static void aDeadNodeIsRetiredOnceItsModelsAreGivenUp(ScriptedMesh mesh)
       throws Exception {
-    Program refused = mesh.tryToOperate(1, "retire", "node-3");
+    Program refused = mesh.tryToOperate(1, "node", "retire", "node-3");
     ScriptedMesh.assertFailed(refused);
     assertThat(refused.out() + refused.err())
         .contains("logbook version 1 has no other holder", "--force");
 
-    mesh.operate(1, "retire", "node-3", "--force");
+    mesh.operate(1, "node", "retire", "node-3", "--force");
 
     mesh.awaitOutput(4, "3 usable of 3", "status");
-    assertThat(mesh.operate(4, "nodes").out()).doesNotContain("node-3");
+    assertThat(mesh.operate(4, "node", "ls").out()).doesNotContain("node-3");
     mesh.eventually(
         () -> assertThat(mesh.get(4, "/v2/models/" + AT_LOST_SITE).status()).isEqualTo(404));
   }
@@ -117,7 +119,7 @@ final class RetirementScenario implements Scenario {
 
     try (SteadyLoad load = new SteadyLoad(mesh.world(), digits, 4)) {
       load.awaitAnswers(20);
-      assertThat(mesh.operate(1, "retire", "node-1").out()).contains("Node/node-1 retired");
+      assertThat(mesh.operate(1, "node", "retire", "node-1").out()).contains("Node/node-1 retired");
       load.awaitAnswers(20);
     }
 
@@ -131,6 +133,6 @@ final class RetirementScenario implements Scenario {
           // The retirement ends with a new mesh key, on which the next rotation builds.
           assertThat(policy.findValuesAsText("lag")).containsOnly("0");
         });
-    mesh.operate(4, "rotate-key");
+    mesh.operate(4, "mesh", "rotate-key");
   }
 }

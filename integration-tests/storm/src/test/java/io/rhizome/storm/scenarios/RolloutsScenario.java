@@ -73,7 +73,7 @@ final class RolloutsScenario implements Scenario {
   private static void aRetirementDoesNotWaitForAVerdict(ScriptedMesh mesh) throws Exception {
     mesh.pushBuiltIn(1, "timer", "idle", "--param", "service_millis=1");
     mesh.apply(1, "{kind: Placement, name: idle, spec: {model: idle, replicas: {min: 1}}}");
-    mesh.operate(1, "unpin", "idle");
+    mesh.operate(1, "model", "unpin", "idle");
     mesh.apply(1, ROLLOUT.formatted("idle"));
     mesh.eventually(
         () -> assertThat(mesh.admin(2, "rollouts").findValuesAsText("model")).contains("idle"));

@@ -44,9 +44,9 @@ final class SiteLimitsScenario implements Scenario {
       mesh.node(1).set("power.maxWatts=90");
       mesh.start();
       mesh.apply(1, POLICY.formatted("10"));
-      mesh.awaitOutput(1, "node-2 +p +s .* 10.0 GB .* open", "nodes", "--links");
+      mesh.awaitOutput(1, "node-2 +p +s .* 10.0 GB .* open", "node", "ls", "--links");
       mesh.awaitOutput(
-          1, "node-1 +s +\\d+ .* GiB +\\d+ W \\(\\w+\\) +0.40", "nodes", "--resources");
+          1, "node-1 +s +\\d+ .* GiB +\\d+ W \\(\\w+\\) +0.40", "node", "ls", "--resources");
       Digits digits = new Digits(mesh);
       digits.push(2);
       mesh.awaitHolders(Digits.MODEL, 2);
@@ -56,7 +56,7 @@ final class SiteLimitsScenario implements Scenario {
           .isGreaterThan((double) Files.size(digits.file()));
 
       mesh.apply(1, POLICY.formatted("0.00001"));
-      mesh.awaitOutput(1, "link: monthly cap spent", "explain", Digits.MODEL);
+      mesh.awaitOutput(1, "link: monthly cap spent", "model", "explain", Digits.MODEL);
       assertThat(mesh.tryToOperate(1, "status", "--json").out())
           .contains("has spent its monthlyCapGb");
       assertRequestsGoTo(mesh, digits, "r");

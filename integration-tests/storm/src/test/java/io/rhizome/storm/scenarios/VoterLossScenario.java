@@ -65,7 +65,7 @@ final class VoterLossScenario implements Scenario {
     for (int i : mesh.all()) {
       sites.write(i, "seen-" + i);
       sites.awaitAt(mesh.all(), "seen-" + i);
-      mesh.operate(other(i), "get", "Site/seen-" + i);
+      mesh.operate(other(i), "policy", "ls", "Site/seen-" + i);
     }
   }
 
@@ -77,14 +77,14 @@ final class VoterLossScenario implements Scenario {
     Program refused = mesh.mesh().apply(mesh.node(1), stale);
     ScriptedMesh.assertFailed(refused);
     assertThat(refused.err()).contains("Site/contested", "expected version 999, found");
-    assertThat(mesh.operate(1, "get", "Site/contested", "--json").out())
+    assertThat(mesh.operate(1, "policy", "ls", "Site/contested", "--json").out())
         .contains("\"eu\"")
         .doesNotContain("\"us\"");
   }
 
   private static void anUnknownOperatorKeyCannotWrite(ScriptedMesh mesh) throws IOException {
     Path strange = mesh.world().directory().resolve("strange");
-    mesh.run("init", "--nodes", "1", strange.toString()).orThrow();
+    mesh.run("mesh", "init", "--nodes", "1", strange.toString()).orThrow();
     Path file = Files.writeString(strange.resolve("site.yaml"), SiteDocuments.yaml("strange"));
     Program refused =
         mesh.run(
@@ -96,7 +96,7 @@ final class VoterLossScenario implements Scenario {
             "--operator-key",
             strange.resolve("operator.key").toString());
     ScriptedMesh.assertFailed(refused);
-    assertThat(mesh.tryToOperate(1, "get", "Site/strange").succeeded()).isFalse();
+    assertThat(mesh.tryToOperate(1, "policy", "ls", "Site/strange").succeeded()).isFalse();
   }
 
   private static void killingTheLeaderLosesNothingAndAnotherNodeGetsItsVote(

@@ -59,7 +59,6 @@ import io.rhizome.node.cli.setup.LeaveCommand;
 import io.rhizome.node.cli.setup.SealCommand;
 import io.rhizome.node.cli.setup.UpCommand;
 import io.rhizome.node.cli.upgrade.UpgradeCommand;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -160,7 +159,6 @@ final class CommandTree {
   private static final Map<String, List<String>> FURTHER_ALIASES =
       Map.of(
           "node retire", List.of("rm"),
-          "policy ls", List.of("get"),
           "placement status", List.of("ls"),
           "rollout status", List.of("ls"));
 
@@ -201,39 +199,10 @@ final class CommandTree {
   static void addNeeded(CommandLine root, String word) {
     if (!List.of(HelpCommand.NAME, CompletionCommand.NAME, ManualCommand.NAME).contains(word)) {
       TOP_LEVEL.stream().filter(type -> name(type).equals(word)).forEach(type -> add(root, type));
-      earlierSpelling(word).ifPresent(verb -> root.addSubcommand(verb.type()));
     }
     if (root.getSubcommands().isEmpty()) {
       TOP_LEVEL.forEach(type -> add(root, type));
     }
-  }
-
-  /** Finds the verb that releases up to 0.3 had at the top level. That spelling works, unlisted. */
-  private static Optional<Verb> earlierSpelling(String word) {
-    return withEarlierSpelling().filter(verb -> name(verb.type()).equals(word)).findFirst();
-  }
-
-  private static Stream<Verb> withEarlierSpelling() {
-    return VERBS.stream()
-        .filter(
-            verb ->
-                !List.of(
-                        KindRemoveCommand.class,
-                        LogsCommand.class,
-                        RightsCommand.class,
-                        RestartCommand.class,
-                        ReplaceAuthorityCommand.class)
-                    .contains(verb.type()))
-        .filter(verb -> !TOP_LEVEL.contains(verb.type()));
-  }
-
-  /** Maps each earlier spelling to its noun and verb. */
-  static Map<String, List<String>> earlierSpellings() {
-    Map<String, List<String>> spellings = new LinkedHashMap<>();
-    withEarlierSpelling()
-        .forEach(
-            verb -> spellings.putIfAbsent(name(verb.type()), List.of(verb.noun(), verb.name())));
-    return spellings;
   }
 
   private static void add(CommandLine root, Class<?> type) {

@@ -33,7 +33,6 @@ final class HelpCommand implements Runnable {
       spec.commandLine().getOut().print(HelpScreens.all(shown));
       return;
     }
-    List<String> words = withNoun(this.words);
     for (int i = 0; i < words.size(); i++) {
       CommandLine next = shown.getSubcommands().get(words.get(i));
       if (next == null) {
@@ -42,11 +41,5 @@ final class HelpCommand implements Runnable {
       shown = next;
     }
     shown.usage(spec.commandLine().getOut());
-  }
-
-  private static List<String> withNoun(List<String> words) {
-    return words.size() == 1
-        ? CommandTree.earlierSpellings().getOrDefault(words.get(0), words)
-        : words;
   }
 }

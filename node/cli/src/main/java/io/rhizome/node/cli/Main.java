@@ -190,8 +190,11 @@ public final class Main implements Runnable {
     CommandLine command = e.getCommandLine();
     Optional<String> unknown = unknownCommand(e);
     if (unknown.isPresent()) {
-      Typos.nearestCommand(command, unknown.get())
-          .ifPresent(near -> err.println("did you mean: " + near));
+      String prefix = "did you mean: ";
+      for (String near : Typos.nearestCommands(command, unknown.get())) {
+        err.println(prefix + near);
+        prefix = "          or: ";
+      }
     } else if (UnmatchedArgumentException.printSuggestions(e, err)) {
       return;
     }

@@ -46,7 +46,7 @@ final class TrainingRun {
   private static final int NOT_FOUND = 404;
 
   private static final List<String> COMMANDS =
-      List.of("nodes", "node ls --json", "status", "model ls", "engine ls", "policy ls");
+      List.of("node ls", "node ls --json", "status", "model ls", "engine ls", "policy ls");
 
   private TrainingRun() {}
 

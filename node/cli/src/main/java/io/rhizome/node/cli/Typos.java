@@ -10,6 +10,7 @@ import io.rhizome.node.protocol.inference.RepositoryIndexRequest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
 import io.rhizome.v1.ListModelsRequest;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,26 +26,39 @@ final class Typos {
 
   private Typos() {}
 
-  /** Returns the command line that is nearest to an unknown word after a command. */
-  static Optional<String> nearestCommand(CommandLine parent, String word) {
-    Map<String, String> known = new LinkedHashMap<>();
-    parent
-        .getSubcommands()
-        .forEach((name, command) -> known.put(name, command.getCommandSpec().qualifiedName(" ")));
+  /**
+   * Returns the command lines that are nearest to an unknown word after a command. There are
+   * several if the word is a verb that several nouns have.
+   */
+  static List<String> nearestCommands(CommandLine parent, String word) {
+    Map<String, List<String>> known = new LinkedHashMap<>();
+    parent.getSubcommands().forEach((name, command) -> known.put(name, List.of(line(command))));
     if (parent.getParent() == null) {
-      CommandTree.earlierSpellings()
-          .forEach((name, words) -> known.put(name, "rhizome " + String.join(" ", words)));
-      // A verb without its noun, such as `rhizome push`.
-      CommandTree.verbs(parent).stream()
-          .flatMap(noun -> CommandTree.verbs(noun).stream())
-          .forEach(
-              verb ->
-                  known.putIfAbsent(
-                      verb.getCommandName(), verb.getCommandSpec().qualifiedName(" ")));
+      verbsWithoutNoun(parent).forEach(known::putIfAbsent);
     } else {
-      known.putIfAbsent("status", "rhizome status");
+      known.putIfAbsent("status", List.of("rhizome status"));
     }
-    return Suggestions.of(word, known.keySet()).map(known::get);
+    return Suggestions.of(word, known.keySet()).map(known::get).orElse(List.of());
+  }
+
+  /** Maps verbs such as "push" to their commands, and plurals such as "models" to their list. */
+  private static Map<String, List<String>> verbsWithoutNoun(CommandLine root) {
+    Map<String, List<String>> lines = new LinkedHashMap<>();
+    for (CommandLine noun : CommandTree.verbs(root)) {
+      noun.getSubcommands()
+          .forEach(
+              (name, verb) -> {
+                lines.computeIfAbsent(name, unused -> new ArrayList<>()).add(line(verb));
+                if (name.equals("ls")) {
+                  lines.put(noun.getCommandName() + "s", List.of(line(verb)));
+                }
+              });
+    }
+    return lines;
+  }
+
+  private static String line(CommandLine command) {
+    return command.getCommandSpec().qualifiedName(" ");
   }
 
   /**

@@ -68,7 +68,7 @@ class ClassArchiveTest {
   void theFirstCommandDoesNotWaitForTheArchiveAndOthersStartNoSecondAttempt() throws Exception {
     Files.createFile(jdk.resolve("hold"));
     try {
-      assertThat(run("nodes")).contains(NO_ARCHIVE);
+      assertThat(run("status")).contains(NO_ARCHIVE);
       Patience.await().until(() -> dumps() == 1);
       assertThat(run("up")).as("a start beside an incomplete archive").contains(NO_ARCHIVE);
     } finally {
@@ -117,14 +117,14 @@ class ClassArchiveTest {
   @Test
   void repeatsAFailedAttemptOnlyInAnotherHour() throws Exception {
     Files.createFile(jdk.resolve("broken"));
-    run("nodes");
+    run("status");
     Path partial = classFiles(lib).get(0).resolve("archive");
     Patience.await().until(() -> dumps() == 1 && !Files.exists(partial));
     Files.delete(jdk.resolve("broken"));
 
-    assertThat(run("nodes")).contains(NO_ARCHIVE);
+    assertThat(run("status")).contains(NO_ARCHIVE);
     writeProgram("date", "echo 2030010101");
-    run("nodes");
+    run("status");
 
     awaitOnlyAnArchive();
     assertThat(dumps()).isEqualTo(2);
@@ -160,7 +160,7 @@ class ClassArchiveTest {
     Path ofPrepare = Files.createDirectory(lib.resolve("classes-attempt-Ab3dEf"));
     Files.createFile(jdk.resolve("hold"));
     try {
-      run("nodes");
+      run("status");
       Patience.await().until(() -> dumps() == 1);
 
       assertThat(classFiles(lib)).contains(ofPrepare).doesNotContain(earlier);
@@ -210,10 +210,10 @@ class ClassArchiveTest {
 
     for (Path shared : List.of(cache, dir.resolve(".cache"))) {
       setMode(shared, "rwxrwx---");
-      assertThat(run("nodes")).contains(NO_ARCHIVE);
+      assertThat(run("status")).contains(NO_ARCHIVE);
       assertThat(run("prepare")).contains("is no private directory of yours");
       setMode(shared, "rwx------");
-      assertThat(run("nodes")).contains("-XX:SharedArchiveFile=" + cache);
+      assertThat(run("status")).contains("-XX:SharedArchiveFile=" + cache);
     }
     assertThat(dumps()).isOne();
   }
@@ -222,12 +222,12 @@ class ClassArchiveTest {
   void runsWithoutAHome() throws Exception {
     disownInstallation();
 
-    assertThat(runWith(List.of(), "nodes")).startsWith("-X").contains(NO_ARCHIVE);
+    assertThat(runWith(List.of(), "status")).startsWith("-X").contains(NO_ARCHIVE);
   }
 
   @Test
   void leavesSharingToAUserWhoChoosesIt() throws Exception {
-    runWith(List.of("RHIZOME_JAVA_OPTS=-Xshare:off"), "nodes");
+    runWith(List.of("RHIZOME_JAVA_OPTS=-Xshare:off"), "status");
 
     assertThat(classFiles(lib)).isEmpty();
   }

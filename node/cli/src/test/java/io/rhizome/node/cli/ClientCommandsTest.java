@@ -33,7 +33,7 @@ class ClientCommandsTest {
 
   @Test
   void nodesAreListedByNameInColumns() {
-    CliRun run = run("nodes");
+    CliRun run = run("node", "ls");
 
     assertThat(run.err()).isEmpty();
     List<String> lines = run.out().lines().toList();
@@ -53,7 +53,10 @@ class ClientCommandsTest {
   @Test
   void readCommandsPrintJsonWithTheProtocolsNames() throws Exception {
     assertThat(
-            Json.MAPPER.readTree(run("nodes", "--json").out()).at("/nodes/1/labels/site").asText())
+            Json.MAPPER
+                .readTree(run("node", "ls", "--json").out())
+                .at("/nodes/1/labels/site")
+                .asText())
         .isEqualTo("berlin");
     assertThat(Json.MAPPER.readTree(run("status", "--json").out()).at("/served").asLong())
         .isEqualTo(7);
@@ -77,11 +80,11 @@ class ClientCommandsTest {
 
   @Test
   void healthSucceedsWhileTheNodeServesAndFailsWhileItDrains() {
-    assertThat(run("health")).isEqualTo(new CliRun(0, "SERVING\n", ""));
+    assertThat(run("node", "health")).isEqualTo(new CliRun(0, "SERVING\n", ""));
 
     node.drain();
 
-    assertThat(run("health")).isEqualTo(new CliRun(1, "NOT_SERVING\n", ""));
+    assertThat(run("node", "health")).isEqualTo(new CliRun(1, "NOT_SERVING\n", ""));
   }
 
   @Test

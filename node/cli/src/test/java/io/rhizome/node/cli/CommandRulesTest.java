@@ -3,9 +3,11 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -54,7 +56,7 @@ final class CommandRulesTest {
   }
 
   @Test
-  void theFullHelpListsEveryCommandAndNoEarlierSpelling() {
+  void theFullHelpListsEveryCommand() {
     String all = "\n" + CliRun.of("help", "--all").out();
 
     assertThat(commands())
@@ -63,8 +65,6 @@ final class CommandRulesTest {
             spec ->
                 assertThat(all)
                     .contains("\n " + spec.qualifiedName(" ").substring("rhizome".length()) + " "));
-    assertThat(CommandTree.earlierSpellings().keySet())
-        .noneMatch(word -> all.contains("\n  " + word + " "));
   }
 
   @Test
@@ -137,17 +137,32 @@ final class CommandRulesTest {
   }
 
   @Test
-  void everyEarlierSpellingStillWorks() {
-    assertThat(CommandTree.earlierSpellings())
-        .hasSize(24)
+  void aVerbWithoutItsNounIsUnknownAndGetsEachCommandThatHasIt() {
+    Map<String, List<String>> lines = new TreeMap<>();
+    for (CommandLine noun : nouns()) {
+      noun.getSubcommands()
+          .forEach(
+              (word, verb) ->
+                  lines
+                      .computeIfAbsent(word, unused -> new ArrayList<>())
+                      .add(verb.getCommandSpec().qualifiedName(" ")));
+    }
+    lines.keySet().removeAll(root.getSubcommands().keySet());
+
+    assertThat(lines)
+        .containsKeys("health", "init", "get", "delete", "rollback")
         .allSatisfy(
-            (word, words) -> {
-              CliRun run = CliRun.of(word, "--help");
-              assertThat(run.status()).isZero();
-              assertThat(run.out()).startsWith("Usage: rhizome " + word + " ");
-              assertThat(CliRun.of("help", word).out())
-                  .startsWith("Usage: rhizome " + String.join(" ", words));
-            });
+            (word, expected) -> assertThat(Typos.nearestCommands(root, word)).isEqualTo(expected));
+    CliRun run = CliRun.of("resume", "--node", "node-2");
+    assertThat(run.status()).isEqualTo(2);
+    assertThat(run.err())
+        .contains("unknown command 'resume'", "did you mean: rhizome node resume\n          or: ");
+  }
+
+  @Test
+  void thePluralOfANounGetsItsList() {
+    assertThat(CliRun.of("nodes").err()).contains("did you mean: rhizome node ls\n");
+    assertThat(CliRun.of("help", "models").err()).contains("did you mean: rhizome model ls\n");
   }
 
   @Test

@@ -52,11 +52,6 @@ final class CommandsPage {
     }
     page.paragraph("## Connection flags");
     addArguments(connectionFlags);
-    page.paragraph("## Earlier spellings");
-    page.paragraph("These spellings work too, although the help does not list them.");
-    page.table("spelling", "command");
-    CommandTree.earlierSpellings()
-        .forEach((word, words) -> page.row(code(word), code(String.join(" ", words))));
     return page;
   }
 

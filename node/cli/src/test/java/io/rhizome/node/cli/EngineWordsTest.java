@@ -51,7 +51,7 @@ class EngineWordsTest {
     node = InProcessNodes.start(dir, Map.of("engines", ollamaUrl()));
     await()
         .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(run("nodes").out()).contains("smol:135m(idle)"));
+        .untilAsserted(() -> assertThat(run("node ls").out()).contains("smol:135m(idle)"));
   }
 
   private static HttpServer startOllama() throws IOException {
@@ -93,7 +93,7 @@ class EngineWordsTest {
         "node ls",
         "model ls",
         "model where smol:135m",
-        "explain smol:135m",
+        "model explain smol:135m",
         "engine ls"
       })
   void noCommandSpeaksOfModelFiles(String command) {

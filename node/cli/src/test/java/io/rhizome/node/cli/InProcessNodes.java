@@ -30,6 +30,7 @@ public final class InProcessNodes {
         ServerSocket mesh = freePort()) {
       init =
           new String[] {
+            "mesh",
             "init",
             dir.toString(),
             "--nodes=" + nodes,

@@ -52,14 +52,14 @@ class LaunchersTest {
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a Unix shell")
   void sealAndLeaveMayUseTheReflectionThatAVotersLogNeeds(@TempDir Path javaHome)
       throws IOException {
-    for (String command : List.of("seal", "leave")) {
+    for (String command : List.of("node seal", "leave")) {
       assertThat(javaArguments(javaHome, "Linux", command))
           .contains(
               "--add-opens=java.base/java.util=",
               "--add-opens=java.base/java.util.concurrent.atomic=");
       assertThat(Path.of("src/main/dist/bin/rhizome.cmd"))
           .content()
-          .contains("\"" + command + "\" call :node_flags");
+          .contains("\"" + command.replace("node ", "") + "\" call :node_flags");
     }
   }
 
@@ -159,7 +159,8 @@ class LaunchersTest {
   }
 
   private static String launch(Path javaHome, String command) throws IOException {
-    ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", command, "DIR");
+    ProcessBuilder launcher =
+        new ProcessBuilder(("sh src/main/dist/bin/rhizome " + command + " DIR").split(" ", -1));
     launcher.environment().put("JAVA_HOME", javaHome.toString());
     launcher.environment().put("PATH", javaHome.resolve("bin") + ":" + System.getenv("PATH"));
     launcher.environment().put("HOME", javaHome.toString());

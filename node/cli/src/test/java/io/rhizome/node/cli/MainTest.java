@@ -98,7 +98,7 @@ class MainTest {
       port = free.getLocalPort();
     }
 
-    CliRun run = CliRun.of("nodes", "--node", "127.0.0.1:" + port);
+    CliRun run = CliRun.of("node", "ls", "--node", "127.0.0.1:" + port);
 
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
@@ -107,12 +107,12 @@ class MainTest {
                     .formatted(port)
                 + " (UNAVAILABLE)\n");
     assertThat(run.out()).isEmpty();
-    assertThat(CliRun.of("health", "--node", "127.0.0.1:" + port).status()).isEqualTo(1);
+    assertThat(CliRun.of("node", "health", "--node", "127.0.0.1:" + port).status()).isEqualTo(1);
   }
 
   @Test
   void debugAddsTheStackTrace() {
-    CliRun run = CliRun.of("nodes", "--node", "nonsense:x", "--debug");
+    CliRun run = CliRun.of("node", "ls", "--node", "nonsense:x", "--debug");
 
     assertThat(run.err()).contains("at io.rhizome").contains("expected a port number");
   }

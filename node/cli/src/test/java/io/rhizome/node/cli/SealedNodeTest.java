@@ -83,14 +83,16 @@ class SealedNodeTest {
 
       // A crash after the first file leaves this state.
       byte[] plainEngines = Files.readAllBytes(home.resolve("engines.json"));
-      assertThat(CliRun.of("seal", home.toString(), "--set", "storage.sealKey=" + key).status())
+      assertThat(
+              CliRun.of("node", "seal", home.toString(), "--set", "storage.sealKey=" + key)
+                  .status())
           .isZero();
       Files.write(home.resolve("engines.json"), plainEngines);
 
       try (Node node = Node.start(config(home, sealed))) {
-        awaitWrite(node, "rotate-key");
+        awaitWrite(node, "mesh", "rotate-key");
         assertThat(run(node, "engine", "ls").out()).contains(url);
-        assertThat(run(node, "nodes", "--json").out()).contains("rhizome.encrypted");
+        assertThat(run(node, "node", "ls", "--json").out()).contains("rhizome.encrypted");
         assertThat(NodeSealing.nodeId(home)).isEqualTo(node.nodeId());
       }
       assertThat(filesWith(secrets, home)).isEmpty();
@@ -112,6 +114,7 @@ class SealedNodeTest {
 
     CliRun change =
         CliRun.of(
+            "node",
             "seal",
             home.toString(),
             "--set",
@@ -146,7 +149,8 @@ class SealedNodeTest {
     Path home = Files.createDirectory(dir.resolve("node"));
     Files.writeString(home.resolve(NodeConfig.FILE), "");
 
-    assertThat(CliRun.of("seal", home.toString()).err()).contains("there is no sealing key");
+    assertThat(CliRun.of("node", "seal", home.toString()).err())
+        .contains("there is no sealing key");
     assertThat(sealWith(home, Files.writeString(dir.resolve("short"), "abc")))
         .contains("32 to 4096 random bytes");
     assertThat(sealWith(home, Files.writeString(home.resolve("key"), "k".repeat(32))))
@@ -157,7 +161,7 @@ class SealedNodeTest {
   }
 
   private static String sealWith(Path home, Path key) {
-    return CliRun.of("seal", home.toString(), "--set", "storage.sealKey=" + key).err();
+    return CliRun.of("node", "seal", home.toString(), "--set", "storage.sealKey=" + key).err();
   }
 
   private static NodeConfig config(Path home, Map<String, String> settings) throws IOException {

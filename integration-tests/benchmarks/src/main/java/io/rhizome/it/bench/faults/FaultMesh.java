@@ -217,7 +217,7 @@ final class FaultMesh implements MeshRow.Workload {
       System.out.println(
           "  (after " + SETTLE_LIMIT.toSeconds() + " s, the mesh has not recovered)");
       System.out.println(
-          mesh.rhizome("explain", MODEL, "--node", mesh.node(ENTRY).address()).out());
+          mesh.rhizome("model", "explain", MODEL, "--node", mesh.node(ENTRY).address()).out());
     }
   }
 

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Compares the time of {@code rhizome nodes}. */
+/** Compares the time of {@code rhizome node ls}. */
 final class CommandRow extends TimedRow {
   @Override
   public String name() {
@@ -23,7 +23,7 @@ final class CommandRow extends TimedRow {
   @Override
   public List<String> method(Scale scale) {
     return List.of(
-        "each version runs `rhizome nodes` against its own idle node, once and then %d more times, in"
+        "each version runs `rhizome node ls` against its own idle node, once and then %d more times, in"
             .formatted(turns(scale)),
         "turns. `ratio`: the median time until the command has ended, build / release.");
   }
@@ -38,7 +38,7 @@ final class CommandRow extends TimedRow {
   @Override
   Duration time(LocalMesh mesh) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    mesh.operateInOwnProcess(1, "nodes");
+    mesh.operateInOwnProcess(1, "node", "ls");
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 }

@@ -141,7 +141,8 @@ final class JoinPart implements AutoCloseable {
       }
       long before = version(2);
       Process command =
-          mesh.startOperating(2, "revoke", revoked.name(), "--reason", "the benchmark is done");
+          mesh.startOperating(
+              2, "node", "revoke", revoked.name(), "--reason", "the benchmark is done");
       await(() -> version(2) > before);
       long acknowledged = System.nanoTime();
       for (ManagedChannel channel : open) {

@@ -76,7 +76,7 @@ final class PricedSiteRow implements TelemetryRow {
             * 1e9
             / (System.nanoTime() - began);
     sites.inbox.notices.forEach(notice -> note(notice.toString()));
-    sites.node("ship1").operate("nodes", "--links").out().lines().forEach(this::note);
+    sites.node("ship1").operate("node", "ls", "--links").out().lines().forEach(this::note);
     return new Readings()
         .with("bytes_per_s", rate)
         .with("gb_month", rate * Duration.ofDays(30).toSeconds() / 1e9);

@@ -103,7 +103,7 @@ final class SiteOutageRow implements TelemetryRow {
                 "alerts_sent", (double) sites.inbox.notices.stream().filter(Notice::fires).count())
             .with("site_absent_s", secondsToAlert(sites, "site-absent", "ship", cut))
             .with("site_cut_off_s", secondsToAlert(sites, "site-cut-off", "ship", cut));
-    sites.node("port1").operate("events").out().lines().forEach(this::note);
+    sites.node("port1").operate("mesh", "events").out().lines().forEach(this::note);
     readings.with("owner_killed_s", killOwner(sites));
     sites.inbox.notices.forEach(
         notice -> note("after %d s: %s".formatted((notice.arrivedMillis() - cut) / 1_000, notice)));

@@ -191,7 +191,7 @@ final class KeyCreateCommand implements Callable<Integer> {
     err.println("example use:");
     String command = "  RHIZOME_API_KEY=%s rhizome %s --node %s";
     if (role == Role.VIEWER) {
-      err.println(command.formatted(key, "nodes", node.get()));
+      err.println(command.formatted(key, "node ls", node.get()));
       return;
     }
     List<ModelHeld> models = nodes.stream().flatMap(info -> info.getModelsList().stream()).toList();

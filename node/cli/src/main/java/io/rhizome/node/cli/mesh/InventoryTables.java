@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** The tables of {@code nodes --resources} and {@code nodes --links}. */
+/** The tables of {@code node ls --resources} and {@code node ls --links}. */
 final class InventoryTables {
   private static final double GIB = 1 << 30;
 

@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code rhizome node ls}: the mesh as one node sees it. */
 @Command(
-    name = "nodes",
+    name = "ls",
     description = "List the members of the mesh as one node sees them.",
     footer = {
       "Every enrolled node is listed until `rhizome node retire` removes it.",

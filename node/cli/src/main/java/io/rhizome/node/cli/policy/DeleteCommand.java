@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome policy rm}: deletes a policy resource. */
-@Command(name = "delete", description = "Delete one resource.")
+@Command(name = "rm", description = "Delete one resource.")
 public final class DeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome policy ls}: prints policy resources. */
-@Command(name = "get", description = "Show the resources of the mesh's policy.")
+@Command(name = "ls", aliases = "get", description = "Show the resources of the mesh's policy.")
 public final class GetCommand implements Callable<Integer> {
   /** Output formats. */
   enum Output {

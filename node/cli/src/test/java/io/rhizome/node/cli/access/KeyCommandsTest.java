@@ -38,16 +38,16 @@ class KeyCommandsTest {
   @Test
   void aViewerKeyGrantsReadAccess() throws Exception {
     assertThat(run("status").err()).contains("UNAUTHENTICATED").contains("needs an API key");
-    assertThat(run("nodes").err()).contains("UNAUTHENTICATED");
+    assertThat(run("node", "ls").err()).contains("UNAUTHENTICATED");
     String viewer = create("--role", "viewer");
 
     assertThat(viewer).startsWith("rzk1.");
     assertThat(run("status", "--api-key", viewer).status()).isZero();
-    assertThat(run("nodes", "--api-key", viewer).status()).isZero();
+    assertThat(run("node", "ls", "--api-key", viewer).status()).isZero();
     String file = write("key", viewer + "\n").toString();
-    assertThat(run("nodes", "--api-key-file", file).status()).isZero();
-    assertThat(run("nodes", "--api-key-file", file + "x").err()).contains("cannot read", file);
-    assertThat(run("health").status()).isZero();
+    assertThat(run("node", "ls", "--api-key-file", file).status()).isZero();
+    assertThat(run("node", "ls", "--api-key-file", file + "x").err()).contains("cannot read", file);
+    assertThat(run("node", "health").status()).isZero();
   }
 
   @Test
@@ -57,7 +57,7 @@ class KeyCommandsTest {
     assertThat(made.out()).startsWith("rzk1.");
     assertThat(made.err()).contains("example use:").doesNotContain(made.out().strip());
     assertThat(proven("key", "create", "another").status()).isZero();
-    assertThat(proven("get", "Tenant").out()).contains("default");
+    assertThat(proven("policy", "ls", "Tenant").out()).contains("default");
   }
 
   @Test
@@ -74,7 +74,7 @@ class KeyCommandsTest {
 
   @Test
   void anOperatorKeyGrantsReadAccess() {
-    assertThat(proven("nodes").status()).isZero();
+    assertThat(proven("node", "ls").status()).isZero();
     assertThat(proven("status").status()).isZero();
   }
 
@@ -105,7 +105,7 @@ class KeyCommandsTest {
                     strange.toString())
                 .err())
         .contains("PERMISSION_DENIED");
-    assertThat(proven("get").out()).doesNotContain("mine");
+    assertThat(proven("policy", "ls").out()).doesNotContain("mine");
   }
 
   @Test
@@ -121,13 +121,13 @@ class KeyCommandsTest {
         .contains(key.substring(5, 21))
         .doesNotContain(secret);
     assertThat(proven("key", "list", "--json").out()).contains("\"tenant\" : \"acme\"");
-    assertThat(proven("audit").out())
+    assertThat(proven("policy", "audit").out())
         .contains("create ApiKey/" + key.substring(5, 21) + " (ci-runner, client of tenant acme)")
         .doesNotContain(secret);
-    assertThat(proven("get", "ApiKey", "-o", "yaml").out())
+    assertThat(proven("policy", "ls", "ApiKey", "-o", "yaml").out())
         .contains("kind: ApiKey")
         .doesNotContain(secret);
-    assertThat(proven("get", "-o", "yaml").out()).doesNotContain("ApiKey");
+    assertThat(proven("policy", "ls", "-o", "yaml").out()).doesNotContain("ApiKey");
   }
 
   @Test

@@ -149,7 +149,8 @@ class ReplaceKeyCommandTest {
   }
 
   private CliRun replace() {
-    return CliRun.of("replace-key", node.toString(), "--node", "127.0.0.1:" + server.getPort());
+    return CliRun.of(
+        "node", "replace-key", node.toString(), "--node", "127.0.0.1:" + server.getPort());
   }
 
   private void hasItsNewKey() throws Exception {
@@ -171,6 +172,7 @@ class ReplaceKeyCommandTest {
   void readsTheStatusWithTheOperatorKey() throws Exception {
     CliRun run =
         CliRun.of(
+            "node",
             "replace-key",
             node.toString(),
             "--node",

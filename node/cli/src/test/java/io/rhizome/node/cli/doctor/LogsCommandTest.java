@@ -48,7 +48,7 @@ class LogsCommandTest {
     writeLog();
     Path key = Files.writeString(Files.createTempFile("seal", ".key"), "k".repeat(32));
     try {
-      CliRun seal = CliRun.of("seal", dir.toString(), "--set", "storage.sealKey=" + key);
+      CliRun seal = CliRun.of("node", "seal", dir.toString(), "--set", "storage.sealKey=" + key);
 
       assertThat(seal.status()).as(seal.err()).isZero();
       assertThat(dir.resolve("log")).isEmptyDirectory();

@@ -61,7 +61,7 @@ class PolicyCommandsTest {
     assertThat(proven("apply", "-f", both.toString()).out())
         .isEqualTo("Tenant/acme created\nMesh/mesh created\npolicy version 1\n");
     write("both.yaml", TENANT.replace("5", "6") + "---\nkind: Mesh\nname: mesh\nspec: {voters: 3}");
-    assertThat(proven("diff", "-f", both.toString()))
+    assertThat(proven("policy", "diff", "-f", both.toString()))
         .satisfies(
             run -> assertThat(run.status()).isEqualTo(1),
             run -> assertThat(run.out()).contains("-   rate: 5").contains("+   rate: 6"));
@@ -69,7 +69,7 @@ class PolicyCommandsTest {
         .contains("\"effect\" : \"changed\"")
         .contains("\"effect\" : \"unchanged\"")
         .contains("\"version\" : 2");
-    assertThat(proven("diff", "-f", both.toString())).isEqualTo(new CliRun(0, "", ""));
+    assertThat(proven("policy", "diff", "-f", both.toString())).isEqualTo(new CliRun(0, "", ""));
   }
 
   @Test
@@ -112,7 +112,7 @@ class PolicyCommandsTest {
   }
 
   private CliRun prune(String command, String directory) {
-    return proven(command, "-f", dir.resolve(directory).toString(), "-R", "--prune");
+    return proven("policy", command, "-f", dir.resolve(directory).toString(), "-R", "--prune");
   }
 
   @Test
@@ -122,7 +122,7 @@ class PolicyCommandsTest {
     write("git/c.json", "{}");
 
     assertThat(proven("apply", "-f", git).err()).contains("deep: it is a directory", "c.json");
-    assertThat(proven("diff", "-f", git).err()).contains("add --recursive");
+    assertThat(proven("policy", "diff", "-f", git).err()).contains("add --recursive");
     assertThat(prune("apply", "git").out()).contains("Tenant/b created");
     assertThat(proven("apply", "-f", git, "--prune").err()).contains("would delete Tenant/b");
     assertThat(prune("diff", "git").status()).isZero();
@@ -152,7 +152,7 @@ class PolicyCommandsTest {
     assertThat(diff.status()).isOne();
     assertThat(diff.out()).contains("Tenant/gone would be pruned").containsOnlyOnce("would be");
     assertThat(prune("apply", "one/policy").err()).contains("rhizome policy rm Tenant/acme");
-    assertThat(proven("get", "Tenant").out())
+    assertThat(proven("policy", "ls", "Tenant").out())
         .contains("kept", "moved", "manual", "acme")
         .doesNotContain("gone");
     assertThat(prune("diff", "one/policy").status()).isZero();
@@ -167,7 +167,7 @@ class PolicyCommandsTest {
     Files.delete(target);
 
     assertThat(prune("apply", "git").err()).contains("would delete Tenant/linked", "broken link");
-    assertThat(proven("get", "Tenant").out()).contains("linked");
+    assertThat(proven("policy", "ls", "Tenant").out()).contains("linked");
   }
 
   @Test
@@ -193,7 +193,7 @@ class PolicyCommandsTest {
   @Test
   void applyAcceptsTheYamlOutputOfGet() throws Exception {
     assertThat(proven("apply", "-f", write("t.yaml", TENANT).toString()).status()).isZero();
-    Path all = write("all.yaml", proven("get", "-o", "yaml").out());
+    Path all = write("all.yaml", proven("policy", "ls", "-o", "yaml").out());
 
     assertThat(proven("apply", "-f", all.toString()).status()).isZero();
   }
@@ -202,7 +202,7 @@ class PolicyCommandsTest {
   void reportsAVersionConflict() throws Exception {
     Path file = write("t.yaml", TENANT);
     assertThat(proven("apply", "-f", file.toString()).status()).isZero();
-    String printed = proven("get", "Tenant/acme", "-o", "yaml").out();
+    String printed = proven("policy", "ls", "Tenant/acme", "-o", "yaml").out();
     assertThat(printed).contains("version: 1");
     write("t.yaml", printed.replace("5", "7"));
     assertThat(proven("apply", "-f", file.toString()).out()).contains("policy version 2");
@@ -220,14 +220,14 @@ class PolicyCommandsTest {
     admit("box-7", "node.key", EnrollmentKind.NODE);
     admit("alice", "operator.key", EnrollmentKind.OPERATOR);
 
-    assertThat(proven("get").out())
+    assertThat(proven("policy", "ls").out())
         .contains("Node/node-1 ")
         .contains("Operator/alice ")
         .contains("operator:alice")
         .doesNotContain(node.id);
-    assertThat(proven("get", "--json").out()).contains(node.id);
-    assertThat(proven("history", "Node/node-1").out().lines()).hasSize(2);
-    assertThat(proven("history", "Node/box-7").out().lines()).hasSize(2);
+    assertThat(proven("policy", "ls", "--json").out()).contains(node.id);
+    assertThat(proven("policy", "history", "Node/node-1").out().lines()).hasSize(2);
+    assertThat(proven("policy", "history", "Node/box-7").out().lines()).hasSize(2);
   }
 
   @Test
@@ -235,13 +235,15 @@ class PolicyCommandsTest {
     admit("box-7", "node.key", EnrollmentKind.NODE);
     String reason = "stolen from the van while it stood in front of the warehouse".repeat(2);
 
-    assertThat(proven("revoke", "node-9").err()).contains("no node 'node-9' is enrolled");
-    assertThat(proven("revoke", "node-1", "--reason", reason).status()).isZero();
+    assertThat(proven("node", "revoke", "node-9").err()).contains("no node 'node-9' is enrolled");
+    assertThat(proven("node", "revoke", "node-1", "--reason", reason).status()).isZero();
 
-    String audit = proven("audit").out();
+    String audit = proven("policy", "audit").out();
     assertThat(audit).contains("delete Node/node-1").contains("create Revoked/node-1 (stolen from");
     assertThat(audit.lines()).allMatch(line -> line.length() <= 120);
-    assertThat(proven("audit", "--json").out()).contains(reason).contains("Revoked/" + node.id);
+    assertThat(proven("policy", "audit", "--json").out())
+        .contains(reason)
+        .contains("Revoked/" + node.id);
   }
 
   @Test
@@ -253,7 +255,9 @@ class PolicyCommandsTest {
     assertThat(proven("console", "--revoke", other + "-190a55ad").err())
         .contains("typing error, so nothing");
     assertThat(proven("console", "--revoke", zeros + "-190a55ad").err()).isEmpty();
-    assertThat(proven("audit").out()).contains("Revoked/sign-in", zeros).doesNotContain(other);
+    assertThat(proven("policy", "audit").out())
+        .contains("Revoked/sign-in", zeros)
+        .doesNotContain(other);
 
     CliRun bare = proven("console", "--revoke", other);
     assertThat(bare.out()).contains(other + " revoked");
@@ -264,17 +268,17 @@ class PolicyCommandsTest {
   void anUnknownKindIsAnErrorThatNamesTheKinds() {
     for (List<String> command :
         List.of(
-            List.of("get", "site"),
-            List.of("get", "Foo"),
-            List.of("get", "site/a"),
-            List.of("history", "site/a"),
-            List.of("delete", "site/a"))) {
+            List.of("policy", "ls", "site"),
+            List.of("policy", "ls", "Foo"),
+            List.of("policy", "ls", "site/a"),
+            List.of("policy", "history", "site/a"),
+            List.of("policy", "rm", "site/a"))) {
       CliRun run = proven(command.toArray(String[]::new));
       assertThat(run.status()).isEqualTo(1);
       assertThat(run.err()).contains("unknown kind").contains("Model, Placement, Route");
     }
-    assertThat(proven("get", "site").err()).contains("did you mean 'Site'?");
-    assertThat(proven("get", "Site").status()).isZero();
+    assertThat(proven("policy", "ls", "site").err()).contains("did you mean 'Site'?");
+    assertThat(proven("policy", "ls", "Site").status()).isZero();
   }
 
   /** Admits the key in the given file of the test directory. */
@@ -307,8 +311,9 @@ class PolicyCommandsTest {
               new RevokedBody(command + "d", "").text(),
               Change.ABSENT));
 
-      assertThat(proven(command, command + "d").out()).contains("the mesh key is now rotated");
-      assertThat(proven(command, command + "d").err()).contains("is enrolled");
+      assertThat(proven("node", command, command + "d").out())
+          .contains("the mesh key is now rotated");
+      assertThat(proven("node", command, command + "d").err()).contains("is enrolled");
     }
   }
 
@@ -326,17 +331,17 @@ class PolicyCommandsTest {
               Change.ABSENT));
     }
 
-    assertThat(proven("revoke", "rekeyed").out()).contains("the mesh key is now rotated");
-    assertThat(proven("revoke", "rekeyed").err()).contains("no node 'rekeyed' is enrolled");
+    assertThat(proven("node", "revoke", "rekeyed").out()).contains("the mesh key is now rotated");
+    assertThat(proven("node", "revoke", "rekeyed").err()).contains("no node 'rekeyed' is enrolled");
   }
 
   @Test
   void aRollbackBringsBackNoCredential() throws Exception {
     admit("box-7", "node.key", EnrollmentKind.NODE);
     assertThat(proven("key", "create", "leaked").status()).isZero();
-    assertThat(proven("delete", "ApiKey/leaked").status()).isZero();
+    assertThat(proven("policy", "rm", "ApiKey/leaked").status()).isZero();
 
-    assertThat(proven("rollback", "ApiKey/leaked", "--to", "2").err())
+    assertThat(proven("policy", "rollback", "ApiKey/leaked", "--to", "2").err())
         .contains("is a credential", "create a new one");
   }
 
@@ -347,20 +352,22 @@ class PolicyCommandsTest {
     write("t.yaml", TENANT.replace("5", "6"));
     assertThat(proven("apply", "-f", file.toString()).status()).isZero();
 
-    assertThat(proven("rollback", "Tenant/acme", "--to", "1").out())
+    assertThat(proven("policy", "rollback", "Tenant/acme", "--to", "1").out())
         .isEqualTo("Tenant/acme rolled back to 1\npolicy version 3\n");
-    assertThat(proven("get", "Tenant/acme", "--json").out()).contains("\"rate\" : 5");
-    assertThat(proven("rollback", "Tenant/acme", "--to", "9").err()).contains("no version 9");
-    assertThat(proven("delete", "Tenant/acme").out()).contains("deleted");
-    assertThat(proven("delete", "Tenant/acme").err()).contains("does not exist");
-    assertThat(proven("get").out()).doesNotContain("acme");
-    assertThat(proven("rollback", "Tenant/acme", "--to", "4").err()).contains("was deleted");
-    assertThat(proven("history", "Tenant/acme").out().lines()).hasSize(5);
-    assertThat(proven("audit").out())
+    assertThat(proven("policy", "ls", "Tenant/acme", "--json").out()).contains("\"rate\" : 5");
+    assertThat(proven("policy", "rollback", "Tenant/acme", "--to", "9").err())
+        .contains("no version 9");
+    assertThat(proven("policy", "rm", "Tenant/acme").out()).contains("deleted");
+    assertThat(proven("policy", "rm", "Tenant/acme").err()).contains("does not exist");
+    assertThat(proven("policy", "ls").out()).doesNotContain("acme");
+    assertThat(proven("policy", "rollback", "Tenant/acme", "--to", "4").err())
+        .contains("was deleted");
+    assertThat(proven("policy", "history", "Tenant/acme").out().lines()).hasSize(5);
+    assertThat(proven("policy", "audit").out())
         .contains("create Tenant/acme")
         .contains("delete Tenant/acme")
         .contains("operator:");
-    assertThat(proven("rollback", "Tenant/acme", "--to", "2").status()).isZero();
+    assertThat(proven("policy", "rollback", "Tenant/acme", "--to", "2").status()).isZero();
   }
 
   @Test
@@ -371,12 +378,12 @@ class PolicyCommandsTest {
     }
     assertThat(proven("apply", "-f", write("many.yaml", many.toString()).toString()).err())
         .contains("65 resources would change; at most 64");
-    assertThat(proven("audit", "--json").out()).isEqualToIgnoringWhitespace("[]");
+    assertThat(proven("policy", "audit", "--json").out()).isEqualToIgnoringWhitespace("[]");
   }
 
   @Test
   void readingAllOfPolicyNeedsAnOperatorsKey() throws Exception {
-    assertThat(run("get", "--operator-key", strangersKey().toString()).err())
+    assertThat(run("policy", "ls", "--operator-key", strangersKey().toString()).err())
         .contains("PERMISSION_DENIED");
   }
 
@@ -401,7 +408,7 @@ class PolicyCommandsTest {
     assertThat(proven("policy", "backup", "--overwrite", file.toString()).status()).isZero();
     assertThat(Files.readAllBytes(file)).isEqualTo(first);
 
-    assertThat(proven("delete", "Tenant/beta").status()).isZero();
+    assertThat(proven("policy", "rm", "Tenant/beta").status()).isZero();
     write("tenants.yaml", TENANT.replace("5", "9") + "---\n" + TENANT.replace("acme", "gamma"));
     assertThat(proven("apply", "-f", tenants.toString()).status()).isZero();
 
@@ -414,7 +421,7 @@ class PolicyCommandsTest {
         .contains("policy version 3");
     assertThat(proven("policy", "restore", "--replace", file.toString()).out())
         .contains("Tenant/beta created\n", "3 resources in 1 commits changed, 0 unchanged");
-    assertThat(proven("get", "--json").out()).contains("beta").doesNotContain("gamma");
+    assertThat(proven("policy", "ls", "--json").out()).contains("beta").doesNotContain("gamma");
     assertThat(proven("policy", "restore", "--json", file.toString()).out())
         .contains("\"commits\" : 0")
         .contains("\"unchanged\" : 2");
@@ -492,8 +499,8 @@ class PolicyCommandsTest {
 
   @Test
   void schemaPrintsAKindsSchemaOrSuggestsTheNearestKind() {
-    assertThat(CliRun.of("schema", "Site").out()).contains("powerBudgetWatts");
-    assertThat(CliRun.of("schema", "site").err()).contains("did you mean 'Site'");
+    assertThat(CliRun.of("policy", "schema", "Site").out()).contains("powerBudgetWatts");
+    assertThat(CliRun.of("policy", "schema", "site").err()).contains("did you mean 'Site'");
   }
 
   private Path write(String name, String text) throws IOException {

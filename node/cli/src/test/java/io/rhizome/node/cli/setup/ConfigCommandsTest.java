@@ -19,7 +19,8 @@ class ConfigCommandsTest {
   @Test
   void checkAcceptsAValidFile() throws Exception {
     Path node = dir.resolve("mesh/node-1");
-    assertThat(CliRun.of("init", "--nodes", "1", dir.resolve("mesh").toString()).status()).isZero();
+    assertThat(CliRun.of("mesh", "init", "--nodes", "1", dir.resolve("mesh").toString()).status())
+        .isZero();
 
     assertThat(CliRun.of("config", "check", node.toString()))
         .isEqualTo(new CliRun(0, "good\n", ""));

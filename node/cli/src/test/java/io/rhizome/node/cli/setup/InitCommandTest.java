@@ -25,7 +25,8 @@ class InitCommandTest {
     Path dir = parent.resolve("mesh");
 
     CliRun run =
-        CliRun.of("init", "--nodes", "5", "--sites", "berlin,boston:us,paris", dir.toString());
+        CliRun.of(
+            "mesh", "init", "--nodes", "5", "--sites", "berlin,boston:us,paris", dir.toString());
 
     assertThat(run.err()).isEmpty();
     assertThat(run.status()).isZero();
@@ -58,7 +59,7 @@ class InitCommandTest {
   void givesEachHostADirectoryThatIsCompleteByItself() throws Exception {
     Path dir = parent.resolve("mesh");
 
-    CliRun run = CliRun.of("init", "--hosts", "a.example,10.0.0.2,fe80::1", dir.toString());
+    CliRun run = CliRun.of("mesh", "init", "--hosts", "a.example,10.0.0.2,fe80::1", dir.toString());
 
     assertThat(run.err()).isEmpty();
     assertThat(run.out()).contains("rhizome key create NAME --node a.example:8001");
@@ -84,15 +85,16 @@ class InitCommandTest {
   void rejectsInvalidHosts() {
     String dir = parent.resolve("mesh").toString();
 
-    assertThat(CliRun.of("init", "--hosts", "a b", dir).err()).contains("'a b'");
-    assertThat(CliRun.of("init", "--hosts", "a", "--nodes", "1", dir).status()).isEqualTo(2);
-    assertThat(CliRun.of("init", dir).err()).contains("--nodes").contains("--hosts");
+    assertThat(CliRun.of("mesh", "init", "--hosts", "a b", dir).err()).contains("'a b'");
+    assertThat(CliRun.of("mesh", "init", "--hosts", "a", "--nodes", "1", dir).status())
+        .isEqualTo(2);
+    assertThat(CliRun.of("mesh", "init", dir).err()).contains("--nodes").contains("--hosts");
   }
 
   @Test
   void assignsSitesRoundRobinAndDefaultsRegionsToTheSite() throws Exception {
     Path dir = parent.resolve("mesh");
-    CliRun.of("init", "--nodes", "3", "--sites", "berlin,boston:us", dir.toString());
+    CliRun.of("mesh", "init", "--nodes", "3", "--sites", "berlin,boston:us", dir.toString());
     Roster roster = Roster.load(dir.resolve("roster.yaml"));
 
     assertThat(labelsOf(roster, "node-1")).isEqualTo("{region=berlin, site=berlin}");
@@ -104,7 +106,7 @@ class InitCommandTest {
   void refusesANonEmptyDirectory() throws Exception {
     Files.writeString(parent.resolve("precious"), "");
 
-    CliRun run = CliRun.of("init", "--nodes", "1", parent.toString());
+    CliRun run = CliRun.of("mesh", "init", "--nodes", "1", parent.toString());
 
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).contains("is not empty");
@@ -115,12 +117,14 @@ class InitCommandTest {
   void rejectsCollidingOrOutOfRangePorts() {
     String dir = parent.resolve("mesh").toString();
 
-    assertThat(CliRun.of("init", "--nodes", "3", "--api-port", "7710", dir).err())
+    assertThat(CliRun.of("mesh", "init", "--nodes", "3", "--api-port", "7710", dir).err())
         .contains("would collide");
-    assertThat(CliRun.of("init", "--nodes", "9", "--api-port", "65500", dir).err())
+    assertThat(CliRun.of("mesh", "init", "--nodes", "9", "--api-port", "65500", dir).err())
         .contains("--api-port 65500");
-    assertThat(CliRun.of("init", "--nodes", "0", dir).err()).contains("--nodes must be 1 to");
-    assertThat(CliRun.of("init", "--nodes", "1", "--sites", "a b", dir).err()).contains("'a b'");
+    assertThat(CliRun.of("mesh", "init", "--nodes", "0", dir).err())
+        .contains("--nodes must be 1 to");
+    assertThat(CliRun.of("mesh", "init", "--nodes", "1", "--sites", "a b", dir).err())
+        .contains("'a b'");
   }
 
   private static String nameOf(Roster roster, Identity node) {

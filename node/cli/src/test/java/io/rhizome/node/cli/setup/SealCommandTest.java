@@ -29,7 +29,7 @@ class SealCommandTest {
     DurableFiles.replacePrivate(home.resolve("mesh.key"), "a copy that no setting names");
     Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
 
-    CliRun run = CliRun.of("seal", home.toString(), "--set", "storage.sealKey=" + key);
+    CliRun run = CliRun.of("node", "seal", home.toString(), "--set", "storage.sealKey=" + key);
 
     assertThat(run.status()).as(run.err()).isZero();
     assertThat(NodeSealing.nodeId(home)).isEqualTo(identity.nodeId());
@@ -50,12 +50,17 @@ class SealCommandTest {
   }
 
   private CliRun seal(Path home, String key) throws IOException {
-    return CliRun.of("seal", home.toString(), "--set", "storage.sealKey=" + key(key));
+    return CliRun.of("node", "seal", home.toString(), "--set", "storage.sealKey=" + key(key));
   }
 
   private CliRun change(Path home, String from, String to) throws IOException {
     return CliRun.of(
-        "seal", home.toString(), "--set", "storage.sealKey=" + key(to), "--old-key=" + key(from));
+        "node",
+        "seal",
+        home.toString(),
+        "--set",
+        "storage.sealKey=" + key(to),
+        "--old-key=" + key(from));
   }
 
   @Test

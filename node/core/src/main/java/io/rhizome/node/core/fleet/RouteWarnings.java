@@ -57,7 +57,7 @@ final class RouteWarnings {
 
   private static String zoneRemedy(String zone, Fleet fleet) {
     return fleet.places().anyMatch(place -> place.region().equals(zone))
-        ? " (it is only a region, as `init --sites SITE:REGION` sets it; set residencyZone in each Site document)"
+        ? " (it is only a region, as `mesh init --sites SITE:REGION` sets it; set residencyZone in each Site document)"
         : " (residencyZone in a Site document sets one)";
   }
 
