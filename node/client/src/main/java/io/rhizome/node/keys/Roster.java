@@ -31,19 +31,14 @@ public final class Roster {
   /** The default file name. */
   public static final String FILE = "roster.yaml";
 
-  /** Release 0.5 protects a mesh only if its roster has this comment, and refuses a new field. */
-  private static final String PROTECT = "# protect: true";
-
-  private static final String DO_NOT_PROTECT = "# protect: false";
-
-  /** Ends the opening comment that releases up to 0.5 wrote. This release must not write it. */
-  private static final String EARLIER_HEADER = ". An id is the SHA-256 of the public key.";
+  /** A comment that releases 0.5 and 0.6 wrote. This release must not write it. */
+  private static final String EARLIER_COMMENT = "# protect: true";
 
   private static final List<String> LABELS = List.of("region", "site", "tier");
 
   private final SortedMap<NodeId, Entry> nodes = new TreeMap<>();
   private final SortedMap<NodeId, Entry> operators = new TreeMap<>();
-  private final boolean isProtected;
+  private final boolean isOfEarlierRelease;
 
   /**
    * An admitted key.
@@ -75,14 +70,12 @@ public final class Roster {
     }
   }
 
-  /** Creates the roster of a mesh that is not protected. */
   public Roster(Collection<Entry> nodes, Collection<Entry> operators) {
     this(nodes, operators, false);
   }
 
-  /** Creates a roster. If it is protected, every node verifies policy from the founding on. */
-  public Roster(Collection<Entry> nodes, Collection<Entry> operators, boolean isProtected) {
-    this.isProtected = isProtected;
+  private Roster(Collection<Entry> nodes, Collection<Entry> operators, boolean isOfEarlierRelease) {
+    this.isOfEarlierRelease = isOfEarlierRelease;
     nodes.forEach(entry -> this.nodes.put(entry.id(), entry));
     operators.forEach(entry -> this.operators.put(entry.id(), entry));
   }
@@ -159,18 +152,7 @@ public final class Roster {
     return new Roster(
         unique(yaml, "/nodes", lists.nodes(), seen),
         unique(yaml, "/operators", lists.operators(), seen),
-        asksForProtection(text));
-  }
-
-  /**
-   * A tool may strip comments, so a roster without any is protected. One that an earlier release
-   * wrote keeps its meaning, because a founding node may start from it long after the others.
-   */
-  private static boolean asksForProtection(String text) {
-    List<String> lines = text.lines().map(String::strip).toList();
-    return lines.contains(PROTECT)
-        || lines.stream()
-            .noneMatch(line -> line.equals(DO_NOT_PROTECT) || line.endsWith(EARLIER_HEADER));
+        text.lines().map(String::strip).anyMatch(EARLIER_COMMENT::equals));
   }
 
   private static List<Entry> unique(
@@ -194,11 +176,6 @@ public final class Roster {
         "# The mesh's initial members. All initial nodes need the same file. After their\n");
     text.append(
         "# first start, policy holds the list. Each id is the SHA-256 of its public key.\n");
-    if (isProtected) {
-      text.append(
-          "# The next comment makes nodes of release 0.5 verify policy, as later ones do.\n");
-    }
-    text.append(isProtected ? PROTECT : DO_NOT_PROTECT).append("\n");
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
     text.append("# Keys that may push, load and unload models.\n");
@@ -223,9 +200,12 @@ public final class Roster {
     }
   }
 
-  /** Returns whether the mesh is to be protected from its founding. */
-  public boolean isProtected() {
-    return isProtected;
+  /**
+   * Returns whether release 0.5 or 0.6 wrote the file. A founding node may start from it long after
+   * the others, and must then derive the same first policy as they did.
+   */
+  public boolean isOfEarlierRelease() {
+    return isOfEarlierRelease;
   }
 
   /** The admitted nodes, ordered by id. */

@@ -3,6 +3,7 @@ package io.rhizome.node.policy;
 
 import io.rhizome.gossip.Bytes;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -26,6 +27,18 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
 
   /** The resource that makes nodes verify policy. See {@link PolicyVerifier}. */
   public static final ResourceKey PROTECTION = new ResourceKey("Protection", "mesh");
+
+  /**
+   * The mark of {@code rhizome upgrade finish}. It revokes an id that no key has, so that it
+   * reaches every excerpt, cannot be deleted, and outlasts recoveries and restores.
+   */
+  public static final ResourceKey UPGRADE_FINISHED =
+      new ResourceKey("Revoked", "release6" + "a".repeat(44));
+
+  /** The field {@code release} in the founding of a mesh that has no upgrade to finish. */
+  public static final String FOUNDING_RELEASE = "0.7";
+
+  private static final ResourceKey FOUNDING = new ResourceKey("Founding", "mesh");
 
   public PolicySnapshot {
     resources = Collections.unmodifiableSortedMap(new TreeMap<>(resources));
@@ -70,6 +83,18 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
   /** Returns whether every resource has an {@link Origin}, which every node verifies. */
   public boolean isProtected() {
     return resources.containsKey(PROTECTION);
+  }
+
+  /** Returns whether the mesh has given up release 0.6, or was founded without it. */
+  public boolean isUpgradeFinished() {
+    return isUpgradeFinished(resources);
+  }
+
+  static boolean isUpgradeFinished(Map<ResourceKey, Resource> resources) {
+    Resource founding = resources.get(FOUNDING);
+    return resources.containsKey(UPGRADE_FINISHED)
+        || (founding != null
+            && founding.body().contains("\"release\":\"" + FOUNDING_RELEASE + '"'));
   }
 
   /** Returns a copy in which a key has this resource, or none. */

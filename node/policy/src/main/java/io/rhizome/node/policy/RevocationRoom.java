@@ -9,13 +9,14 @@ import java.util.stream.Stream;
  * The room that revoked keys have beside the {@link PolicyLimits}. No revocation is ever dropped,
  * so without it a fleet that replaces its machines would fill policy.
  *
- * <p>Release 0.5 cannot read so large a policy, and stored logs must be decided as before. The room
- * therefore exists only once an operator has written {@link #MARK}.
+ * <p>Stored logs must be decided as before, and alike by voters of release 0.6. The room therefore
+ * exists only once the upgrade {@linkplain PolicySnapshot#isUpgradeFinished is finished}, or
+ * release 0.6 has written {@link #MARK}.
  *
  * @param resources the number of revoked keys that count against no limit
  */
 public record RevocationRoom(int resources) {
-  /** The revocation of the id zero, which no key has. Like any other, it outlasts recoveries. */
+  /** The revocation of the id zero, with which release 0.6 opened the room. */
   public static final ResourceKey MARK = new ResourceKey("Revoked", "a".repeat(52));
 
   /** So many keep a full image within {@link PolicyLimits#MAX_IMAGE_BYTES}. */
@@ -32,7 +33,10 @@ public record RevocationRoom(int resources) {
             .map(Change::key)
             .filter(key -> !policy.containsKey(key))
             .toList();
-    if (!policy.containsKey(MARK) && !added.contains(MARK)) {
+    if (!PolicySnapshot.isUpgradeFinished(policy)
+        && !added.contains(PolicySnapshot.UPGRADE_FINISHED)
+        && !policy.containsKey(MARK)
+        && !added.contains(MARK)) {
       return new RevocationRoom(0);
     }
     return new RevocationRoom(

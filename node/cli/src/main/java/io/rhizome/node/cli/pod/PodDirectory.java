@@ -79,8 +79,7 @@ record PodDirectory(Path path) {
     Files.writeString(path.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
     new Roster(
             List.of(Roster.Entry.of(name, readKey(), labels)),
-            List.of(Roster.Entry.of("operator", operator, new TreeMap<>())),
-            true)
+            List.of(Roster.Entry.of("operator", operator, new TreeMap<>())))
         .write(path.resolve(Roster.FILE));
   }
 

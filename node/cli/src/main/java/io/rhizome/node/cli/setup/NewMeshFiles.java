@@ -195,7 +195,7 @@ public final class NewMeshFiles {
     Identity operator = Identity.loadOrCreate(dir.resolve(OPERATOR_KEY));
     Roster.Entry owner = Roster.Entry.of("operator", operator, new TreeMap<>());
     MeshKey.create(dir.resolve(MESH_KEY));
-    new Roster(enrolled, Stream.concat(Stream.of(owner), furtherOperators.stream()).toList(), true)
+    new Roster(enrolled, Stream.concat(Stream.of(owner), furtherOperators.stream()).toList())
         .write(dir.resolve(Roster.FILE));
     if (onSeparateHosts()) {
       for (int i = 1; i <= hosts.size(); i++) {

@@ -45,35 +45,6 @@ class RosterTest {
   }
 
   @Test
-  void staysProtectedIfAToolStripsComments() throws Exception {
-    Roster plain = Roster.load(file);
-    new Roster(plain.nodes(), plain.operators(), true).write(file);
-    String written = Files.readString(file);
-
-    assertThat(written.lines()).as("for release 0.5").contains("# protect: true");
-    assertThat(isProtected(written)).isTrue();
-    assertThat(isProtected(written.replace("# protect: true\n", ""))).isTrue();
-    assertThat(isProtected(written.replaceAll("#.*\n", ""))).isTrue();
-  }
-
-  @Test
-  void theRosterOfAnEarlierReleaseKeepsItsMeaning() throws Exception {
-    String lists = Files.readString(file).replaceAll("#.*\n", "");
-    String first = "# first start on policy holds it. An id is the SHA-256 of the public key.\n";
-    String later =
-        "# first start, policy holds the list. An id is the SHA-256 of the public key.\n";
-
-    assertThat(isProtected(first + lists)).isFalse();
-    assertThat(isProtected(later + lists)).isFalse();
-    assertThat(isProtected(later + "# protect: true\n" + lists)).isTrue();
-    assertThat(isProtected("# protect: false\n" + lists)).isFalse();
-  }
-
-  private boolean isProtected(String text) throws Exception {
-    return Roster.load(Files.writeString(file, text)).isProtected();
-  }
-
-  @Test
   void preservesRolesThroughTheFile() {
     assertThat(roster.isNode(node.nodeId())).isTrue();
     assertThat(roster.isOperator(node.nodeId())).isFalse();
@@ -120,7 +91,7 @@ class RosterTest {
 
     assertThatThrownBy(() -> Roster.load(file))
         .isInstanceOf(InputException.class)
-        .hasMessage(file + ":8: unknown key 'nodes[0].lables'; did you mean 'nodes[0].labels'?");
+        .hasMessage(file + ":7: unknown key 'nodes[0].lables'; did you mean 'nodes[0].labels'?");
   }
 
   @Test
@@ -129,7 +100,7 @@ class RosterTest {
 
     assertThatThrownBy(() -> Roster.load(file))
         .isInstanceOf(InputException.class)
-        .hasMessageContaining(":6: nodes[0]: id is not that of the public key; it should be ")
+        .hasMessageContaining(":5: nodes[0]: id is not that of the public key; it should be ")
         .hasMessageContaining(node.nodeId().toString());
   }
 
@@ -148,7 +119,7 @@ class RosterTest {
 
     assertThatThrownBy(() -> Roster.load(file))
         .isInstanceOf(InputException.class)
-        .hasMessageContaining(":7: nodes[0]: publicKey must be the base64 of an EC P-256 key");
+        .hasMessageContaining(":6: nodes[0]: publicKey must be the base64 of an EC P-256 key");
   }
 
   @Test
@@ -157,7 +128,7 @@ class RosterTest {
 
     assertThatThrownBy(() -> Roster.load(file))
         .isInstanceOf(InputException.class)
-        .hasMessageContaining(":5: nodes[0]: an entry has name, id and publicKey");
+        .hasMessageContaining(":4: nodes[0]: an entry has name, id and publicKey");
   }
 
   @Test

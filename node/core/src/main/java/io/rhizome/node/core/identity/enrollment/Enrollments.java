@@ -218,6 +218,14 @@ public final class Enrollments implements EnrolledMembers {
     return policy.isProtected();
   }
 
+  /**
+   * Returns whether the mesh has given up release 0.6. The first policy that a roster implies does
+   * not count, because the mesh may have been founded from it long ago.
+   */
+  public boolean isUpgradeFinished() {
+    return policy.version() > 0 && policy.isUpgradeFinished();
+  }
+
   /** The node that was the first voter. */
   public Optional<NodeId> founder() {
     return founding().map(FoundingBody::founder);

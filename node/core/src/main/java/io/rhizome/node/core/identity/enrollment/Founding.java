@@ -36,10 +36,11 @@ public record Founding(String mesh, List<Change> changes) {
   /** Derives the proposal from the files; throws {@link ConfigException} if they are invalid. */
   public static Founding of(Roster roster, MeshKey key) {
     List<Change> changes = new ArrayList<>();
+    String release = roster.isOfEarlierRelease() ? "" : PolicySnapshot.FOUNDING_RELEASE;
     put(
         changes,
         EnrollmentKind.FOUNDING.only(),
-        new FoundingBody(roster.founder(), key.meshId()).text());
+        new FoundingBody(roster.founder(), key.meshId(), release).text());
     put(changes, EnrollmentKind.MESH_KEY.only(), MeshKeyBody.of(key.bytes()));
     try {
       roster
@@ -72,11 +73,11 @@ public record Founding(String mesh, List<Change> changes) {
     return new Founding(mesh, all);
   }
 
-  /** Returns this proposal for a protected mesh. Throws {@link ConfigException} if it is full. */
+  /** Returns this proposal with its protection. Throws {@link ConfigException} if it is full. */
   public Founding protectedBy(Collection<Roster.Entry> operators) {
     if (changes.size() == PolicyLimits.MAX_CHANGES) {
       throw new ConfigException(
-          "a protected mesh is founded with at most %d resources, not %d; remove a node from the roster and let it join with a token, or remove default-placement.yaml. If the mesh runs already, write the comment '# protect: false' into the roster"
+          "a mesh is founded with at most %d resources, not %d; remove a node from the roster and let it join with a token, or remove default-placement.yaml"
               .formatted(PolicyLimits.MAX_CHANGES - 1, changes.size()));
     }
     String body = ProtectionBody.ofFounding(operators, changes).text();

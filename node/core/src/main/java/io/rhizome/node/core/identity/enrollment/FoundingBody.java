@@ -11,18 +11,24 @@ import io.rhizome.node.policy.ResourceKey;
  *
  * @param founder the first voter
  * @param mesh the mesh id, which proposals must name
+ * @param release the release that founded the mesh; empty before 0.7
  */
-record FoundingBody(NodeId founder, String mesh) {
+record FoundingBody(NodeId founder, String mesh, String release) {
   String text() {
     ObjectNode body = EnrollmentJson.MAPPER.createObjectNode();
     body.put("founder", founder.toString());
     body.put("mesh", EnrollmentJson.requireName("mesh", mesh));
+    if (!release.isEmpty()) {
+      body.put("release", release);
+    }
     return body.toString();
   }
 
   static FoundingBody parse(ResourceKey key, String body) {
     JsonNode json = EnrollmentJson.read(key, body);
     return new FoundingBody(
-        NodeId.parse(json.path("founder").asText()), json.path("mesh").asText());
+        NodeId.parse(json.path("founder").asText()),
+        json.path("mesh").asText(),
+        json.path("release").asText());
   }
 }

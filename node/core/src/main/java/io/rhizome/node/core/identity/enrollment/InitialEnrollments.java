@@ -66,10 +66,8 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
     Roster first = Roster.load(roster);
     Founding founding =
         Founding.of(first, MeshKey.load(meshKey, seal))
-            .with(DefaultPlacement.foundingChanges(roster));
-    if (first.isProtected()) {
-      founding = founding.protectedBy(first.operators());
-    }
+            .with(DefaultPlacement.foundingChanges(roster))
+            .protectedBy(first.operators());
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }
 

@@ -13,6 +13,7 @@ import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -23,12 +24,14 @@ import java.util.function.UnaryOperator;
  */
 public final class PolicyEnrolledMembers implements EnrolledMembers {
   private final List<Consumer<Enrollments>> listeners = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<Void> upgradeFinished = new CompletableFuture<>();
   private volatile Enrollments current;
   private UnaryOperator<PolicySnapshot> filter = policy -> policy;
 
   /** Starts from the saved membership. */
   public PolicyEnrolledMembers(Enrollments known) {
     this.current = known;
+    noteFinishedUpgrade(known);
   }
 
   /** Returns the current membership. */
@@ -39,6 +42,26 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   /** Adds a listener, which runs on the policy watcher's thread and must not block. */
   public void onChange(Consumer<Enrollments> listener) {
     listeners.add(listener);
+  }
+
+  /**
+   * Returns whether the mesh has given up release 0.6, by {@code rhizome upgrade finish} or from
+   * its founding. Until then, a node writes only what 0.6 reads or safely ignores. Once true, it
+   * stays true.
+   */
+  public boolean isUpgradeFinished() {
+    return upgradeFinished.isDone();
+  }
+
+  /** Runs an action once {@link #isUpgradeFinished}, which may be at once. It must not block. */
+  public void onUpgradeFinished(Runnable action) {
+    var unused = upgradeFinished.thenRun(action);
+  }
+
+  private void noteFinishedUpgrade(Enrollments members) {
+    if (members.isUpgradeFinished()) {
+      upgradeFinished.complete(null);
+    }
   }
 
   /** Starts watching a policy store. */
@@ -94,6 +117,7 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
 
   private void publish(Enrollments next) {
     current = next;
+    noteFinishedUpgrade(next);
     listeners.forEach(listener -> listener.accept(next));
   }
 

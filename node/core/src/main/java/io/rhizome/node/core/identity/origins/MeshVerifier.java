@@ -240,7 +240,8 @@ public final class MeshVerifier implements PolicyVerifier {
     boolean recovered = held.version() < epochStart && epochStart <= next.version();
     boolean expected =
         (own == null && enrolled == null) || offered.equals(own) || offered.equals(enrolled);
-    if (!expected && !(recovered && isProtectedByKnownOperator(next, members))) {
+    boolean hasOnlyRoster = members.policy().version() == 0;
+    if (!expected && !((recovered || hasOnlyRoster) && isProtectedByKnownOperator(next, members))) {
       throw denied("this policy leads back to other operators than the mesh's");
     }
     boolean continues = offered.equals(own) && !recovered && !held.image().origins().isEmpty();
@@ -260,7 +261,10 @@ public final class MeshVerifier implements PolicyVerifier {
     }
   }
 
-  /** A recovery from a node that had missed the protection needs a new one. */
+  /**
+   * A recovery from a node that had missed the protection needs a new one. And a founding node that
+   * has lost its state cannot know that an earlier release founded its mesh without protection.
+   */
   private static boolean isProtectedByKnownOperator(Side next, Enrollments members) {
     Origin origin = next.origin(PolicySnapshot.PROTECTION);
     if (origin == null || origin.proposal().proof().by() != Proof.By.OPERATOR) {
