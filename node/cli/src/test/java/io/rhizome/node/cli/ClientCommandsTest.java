@@ -196,7 +196,7 @@ class ClientCommandsTest {
   void inferShowsTheResponseAndTheServingNode() throws Exception {
     CliRun run = run("infer", "digits", "--input", request("[[0.5, 2.0, 1.0]]"));
 
-    assertThat(run.err()).matches("took [0-9.]+ ms .*; upgrade the node to see the parts\n");
+    assertThat(run.err()).matches("took [0-9.]+ ms for this command's call\n");
     assertThat(run.out())
         .isEqualTo(
             """

@@ -158,8 +158,8 @@ public final class NodeClient implements AutoCloseable {
 
   /**
    * Returns a client for the operators' services of a node that this one has listed. Its calls act
-   * on that node or fail. They pass through this node and the mesh. If one of the two runs an older
-   * release, or the mesh has no path, they go to the peer's public port.
+   * on that node or fail. They pass through this node and the mesh. If the mesh has no path, they
+   * go to the peer's public port.
    *
    * <p>The result replaces this client: use and close only the result.
    */
@@ -181,9 +181,6 @@ public final class NodeClient implements AutoCloseable {
     try {
       return connectDirectly(peer);
     } catch (StatusRuntimeException e) {
-      if (relaying.getCode() == Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
       throw Status.UNAVAILABLE
           .withDescription(
               "through %s: %s; directly: %s"
@@ -482,7 +479,7 @@ public final class NodeClient implements AutoCloseable {
     return problems(ListProblemsRequest.getDefaultInstance());
   }
 
-  /** Lists some of the problems. A node of release 0.4 or older lists all. */
+  /** Lists some of the problems. */
   public ListProblemsResponse problems(ListProblemsRequest request) {
     return asOperator(
             ProblemServiceGrpc.newBlockingStub(channel)

@@ -75,8 +75,8 @@ final class NodeTrust extends X509ExtendedTrustManager {
     String pinned = "--node tls://" + address.endpoint() + "#" + key;
     throw new CertificateException(
         chain[0].getSubjectAlternativeNames() == null
-            ? "%s presents a certificate without host names, as the mesh port does; commands use %d. If it is a node of an earlier release, check that %s is the id in its log, and connect with: %s"
-                .formatted(address.endpoint(), NodeAddress.PORT, key, pinned)
+            ? "%s presents a certificate without host names, as the mesh port does; commands use the gRPC port, by default %d"
+                .formatted(address.endpoint(), NodeAddress.PORT)
             : "%s presents an untrusted certificate%s; name the mesh's certificate authority with --ca ca.pem, or check that %s is the id in the node's log, and connect with: %s"
                 .formatted(address.endpoint(), why, key, pinned));
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A channel to the operators' services of one node, whose calls an entry node relays through the
- * mesh. An entry node that cannot relay answers {@code UNIMPLEMENTED}, and never runs them itself.
+ * mesh. The entry node never runs them itself.
  */
 final class RelayedChannel extends Channel {
   private final NodeId target;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
@@ -25,10 +23,7 @@ final class JobLosses {
 
   private JobLosses() {}
 
-  /**
-   * Asks a node for its jobs. Returns empty if it is away, or if it or the entry runs a release
-   * before 0.5.
-   */
+  /** Asks a node for its jobs. Returns empty if it is away. */
   static Optional<StoredJobs> ask(NodeOption entry, Identity by, NodeInfo node) {
     if (!NodeChoice.isUp(node)) {
       return Optional.empty();
@@ -38,11 +33,6 @@ final class JobLosses {
           () -> client.jobStore(by).getStoredJobs(GetStoredJobsRequest.getDefaultInstance());
       Retirement.await(OPENING_LIMIT, () -> isSettled(call.get()));
       return Optional.of(call.get());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      return Optional.empty();
     }
   }
 

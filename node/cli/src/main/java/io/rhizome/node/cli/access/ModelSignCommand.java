@@ -175,7 +175,7 @@ public final class ModelSignCommand implements Callable<Integer> {
       } else if (isNamed(version, before)) {
         faults.add(
             MeshSignatures.describe(version)
-                + " is left out on absent nodes; if you trust it, name it as NAME:VERSION, once all voters run release 0.6");
+                + " is left out on absent nodes; if you trust it, name it as NAME:VERSION");
       }
     }
     return gained;

@@ -199,14 +199,10 @@ final class OperatorReplaceCommand implements Callable<Integer> {
       List<Digest> needed = known.unseen().stream().map(MeshSignatures::idOf).toList();
       int room =
           Handover.MAX_KEPT - view.snapshot().list(EnrollmentKind.OPERATOR.text()).size() - 1;
-      if (needed.size() > room || (!needed.isEmpty() && !Handovers.areTaken(policy.node, view))) {
+      if (needed.size() > room) {
         throw new ConfigException(
-            "absent nodes would lose models or a release, because %s; wait for them to return"
-                .formatted(
-                    needed.size() > room
-                        ? "they hold %d versions, and a revocation keeps %d"
-                            .formatted(needed.size(), room)
-                        : "a voter runs a release before 0.6"));
+            "absent nodes would lose models or a release, because they hold %d versions, and a revocation keeps %d; wait for them to return"
+                .formatted(needed.size(), room));
       }
     }
     Set<String> leaving = leaving(view, oldId);
@@ -245,9 +241,6 @@ final class OperatorReplaceCommand implements Callable<Integer> {
                 say(
                     "%s is away, and trusts the old key until it returns or gets a bundle"
                         .formatted(NodeChoice.name(node))));
-    if (!known.unseen().isEmpty()) {
-      say("an absent node that still runs release 0.5 keeps only what another holder can give it");
-    }
     return found;
   }
 
@@ -334,7 +327,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     throw new ConfigException("somebody keeps adding operators; run the command again");
   }
 
-  /** Nodes of release 0.5 know no handover, so those in reach get new signatures too. */
+  /** A handover keeps a limited number of manifests, so nodes in reach get new signatures. */
   private void signAgain(MeshSignatures found, String oldId, Identity next)
       throws IOException, InterruptedException {
     try (PolicyView view = policy.openWithMakers(false)) {
@@ -358,7 +351,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
       failed.forEach(
           (node, why) ->
               say(
-                  "%s keeps the old signatures (%s); if it runs release 0.5, run `rhizome model sign`"
+                  "%s keeps the old signatures (%s); to replace them, run `rhizome model sign`"
                       .formatted(NodeChoice.name(node), why)));
     }
   }

@@ -353,8 +353,8 @@ final class Retirement {
   }
 
   /**
-   * Waits for the leader to move the vote of a drained node. A leader of an earlier release does
-   * that only after the revocation. Returns whether policy stays writable without the node.
+   * Waits for the leader to move the vote of a drained node. Returns whether policy stays writable
+   * without the node.
    */
   private boolean moveVote() {
     if (hasDrained() && voters().contains(id)) {

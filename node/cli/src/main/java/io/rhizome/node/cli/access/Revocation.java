@@ -51,7 +51,7 @@ final class Revocation {
   }
 
   /**
-   * Returns the changes that revoke an operator, with a handover if the voters take one.
+   * Returns the changes that revoke an operator, with a handover.
    *
    * @param leaving the ids of all operators that are about to be revoked
    * @param kept the manifests whose signatures stay valid
@@ -65,14 +65,11 @@ final class Revocation {
       Collection<Digest> kept)
       throws IOException {
     Roster.Entry operator = EntryBody.parse(entry.key(), entry.body());
-    List<Change> plain = changes(view, entry, operator.name(), reason);
-    return Handovers.areTaken(node, view)
-        ? new RevokedBody(
-                operator.name(),
-                reason,
-                Handovers.sign(view, operator.key(), node.operator.load(), leaving, kept))
-            .changes(view.snapshot(), entry)
-        : plain;
+    return new RevokedBody(
+            operator.name(),
+            reason,
+            Handovers.sign(view, operator.key(), node.operator.load(), leaving, kept))
+        .changes(view.snapshot(), entry);
   }
 
   /** Deletes the tokens of some operators, which admit nobody once those are revoked. */

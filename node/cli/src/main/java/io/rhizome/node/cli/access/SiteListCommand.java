@@ -9,7 +9,6 @@ import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListProblemsRequest;
@@ -74,9 +73,6 @@ final class SiteListCommand implements Callable<Integer> {
                       .build());
       problems = client.problems(ListProblemsRequest.getDefaultInstance());
     }
-    if (!overview.hasTotals()) {
-      throw new ConfigException("the node runs release 0.4 or older; use `rhizome node ls`");
-    }
     Map<String, List<String>> kinds =
         problems.getProblemsList().stream()
             .collect(
@@ -90,7 +86,8 @@ final class SiteListCommand implements Callable<Integer> {
             .filter(site -> site.getSite().contains(filter))
             .sorted(
                 Comparator.comparingDouble(
-                        (SiteTotals site) -> (double) countPresent(site) / site.getNodes())
+                        (SiteTotals site) ->
+                            (double) site.getDetails().getPresent() / site.getNodes())
                     .thenComparing(site -> kindsAt.apply(site).isEmpty())
                     .thenComparing(SiteTotals::getSite, new NaturalOrder()))
             .toList();
@@ -121,7 +118,7 @@ final class SiteListCommand implements Callable<Integer> {
             "DATA THIS MONTH",
             "PROBLEMS");
     for (SiteTotals site : page.select(sites)) {
-      int present = countPresent(site);
+      int present = site.getDetails().getPresent();
       SiteDetails details = site.getDetails();
       table.row(
           site.getSite(),
@@ -144,11 +141,6 @@ final class SiteListCommand implements Callable<Integer> {
     }
     page.printFooter(out, sites.size(), PageOption.ROWS);
     return 0;
-  }
-
-  /** A suspected node still serves. Release 0.5 does not count those. */
-  private static int countPresent(SiteTotals site) {
-    return Math.max(site.getAlive(), site.getDetails().getPresent());
   }
 
   private static String describeLastContact(SiteDetails site) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.apikey;
 
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeAddress;
@@ -78,7 +77,7 @@ public final class ConsoleCommand implements Callable<Integer> {
       SignInLink link =
           SignInLink.create(operator, mesh, Instant.now().plus(lifetime).toEpochMilli());
       boolean here = NodeAddress.isLoopback(client.address().endpoint().host());
-      print(link, offer(client, operator, link), here);
+      print(link, client.console(operator).offerSignIn(link.offer()), here);
       return 0;
     }
   }
@@ -113,21 +112,6 @@ public final class ConsoleCommand implements Callable<Integer> {
                           key, new RevokedBody(RevokedBody.SIGN_IN, "").text(), Change.ABSENT)));
       CommittedLine.print(
           key, "sign-in " + id, "revoked", version, false, spec.commandLine().getOut());
-    }
-  }
-
-  private static OfferSignInResponse offer(NodeClient client, Identity operator, SignInLink link)
-      throws StatusException {
-    try {
-      return client.console(operator).offerSignIn(link.offer());
-    } catch (StatusException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            "%s runs a release without sign-in links; upgrade it, or open the operator's key in its console's Keys view"
-                .formatted(client.address()),
-            e);
-      }
-      throw e;
     }
   }
 

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.bundle;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.rhizome.client.calls.NodeClient;
@@ -11,7 +10,6 @@ import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.features.bundles.format.BundleException;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.ImportBundleRequest;
 import io.rhizome.v1.ImportBundleResponse;
@@ -55,12 +53,6 @@ final class BundleImportCommand implements Callable<Integer> {
       return 0;
     } catch (BundleException e) {
       throw BundleFile.refusal(path, e);
-    } catch (StatusException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            "this node's release takes no bundles; upgrade it to 0.5 or later", e);
-      }
-      throw e;
     }
   }
 

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.bundle;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.rhizome.client.calls.NodeClient;
@@ -117,12 +116,6 @@ final class BundleWriteCommand implements Callable<Integer> {
       return 0;
     } catch (BundleException e) {
       throw BundleFile.refusal(path, e);
-    } catch (StatusException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            "this node's release writes no bundles; call a node of 0.5 or later", e);
-      }
-      throw e;
     }
   }
 

@@ -62,7 +62,7 @@ final class LocalEndpoint implements AutoCloseable {
             .maxRequestLength(0)
             .serviceUnder("/", this::serve);
     OriginGuard.addToGateway(builder, pages, LocalErrors::response);
-    // An entry of an earlier release does not guard its answers.
+    // A stolen entry node could otherwise serve a page at this origin.
     server = ContentGuard.addTo(builder).build();
   }
 

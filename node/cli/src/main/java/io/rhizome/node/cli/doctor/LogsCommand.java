@@ -91,7 +91,9 @@ public final class LogsCommand implements Callable<Integer> {
       NodeConfig config = MachineSettings.find(dir, damaged -> {}).orElseThrow().read();
       List<String> all = readFiles(config);
       if (all.isEmpty()) {
-        warn(config.data().resolve(LogFiles.DIRECTORY) + " has no log; a node of 0.5 writes one");
+        warn(
+            config.data().resolve(LogFiles.DIRECTORY)
+                + " has no log; a node writes one when it starts");
       }
       print(all.subList(Math.max(0, all.size() - lines), all.size()));
     }

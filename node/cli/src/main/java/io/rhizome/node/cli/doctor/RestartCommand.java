@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.doctor;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
@@ -60,19 +59,11 @@ public final class RestartCommand implements Callable<Integer> {
             ? awaitStatus(client, LIMIT, any -> true)
             : client.admin().status(StatusRequest.getDefaultInstance());
     long askedNanos = System.nanoTime();
-    try {
-      var unused =
-          client
-              .support(operator)
-              .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)
-              .restart(RestartRequest.newBuilder().setNodeId(before.getNodeId()).build());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            before.getName() + " or the entry node runs a release before 0.6; upgrade it first", e);
-      }
-      throw e;
-    }
+    var unused =
+        client
+            .support(operator)
+            .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)
+            .restart(RestartRequest.newBuilder().setNodeId(before.getNodeId()).build());
     spec.commandLine().getErr().println("waiting for " + before.getName());
     // Only a node that is ready tells its URL.
     StatusResponse after =

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.doctor;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ReadLogRequest;
 import io.rhizome.v1.ReadLogResponse;
 import io.rhizome.v1.RunChecksRequest;
@@ -24,24 +21,18 @@ record SupportCalls(NodeClient client, Identity operator) {
 
   /** Passes each message to a reader, and returns false as soon as that does. */
   boolean readLog(ReadLogRequest request, Predicate<ReadLogResponse> reader) {
-    try {
-      for (Iterator<ReadLogResponse> all = stub().readLog(request); all.hasNext(); ) {
-        if (!reader.test(all.next())) {
-          return false;
-        }
+
+    for (Iterator<ReadLogResponse> all = stub().readLog(request); all.hasNext(); ) {
+      if (!reader.test(all.next())) {
+        return false;
       }
-      return true;
-    } catch (StatusRuntimeException e) {
-      throw explain(e);
     }
+    return true;
   }
 
   RunChecksResponse runChecks() {
-    try {
-      return stub().runChecks(RunChecksRequest.getDefaultInstance());
-    } catch (StatusRuntimeException e) {
-      throw explain(e);
-    }
+
+    return stub().runChecks(RunChecksRequest.getDefaultInstance());
   }
 
   StatusResponse status() {
@@ -50,20 +41,5 @@ record SupportCalls(NodeClient client, Identity operator) {
 
   private SupportServiceBlockingStub stub() {
     return client.support(operator).withDeadlineAfter(LIMIT_MINUTES, TimeUnit.MINUTES);
-  }
-
-  /** Says which of the two nodes on the way is too old. */
-  private RuntimeException explain(StatusRuntimeException e) {
-    if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-      return e;
-    }
-    StatusResponse target = status();
-    return new ConfigException(
-        target.getVersion().matches("0\\.[0-4]\\b.*")
-            ? "%s runs release %s, which shows neither its log nor its checks; upgrade it to 0.5, or log in to its machine"
-                .formatted(target.getName(), target.getVersion())
-            : "the entry node runs a release before 0.5, which does not relay this call to %s; upgrade it, or enter at another node with --node"
-                .formatted(target.getName()),
-        e);
   }
 }

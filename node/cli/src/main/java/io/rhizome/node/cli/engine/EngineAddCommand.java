@@ -92,11 +92,6 @@ final class EngineAddCommand implements Callable<Integer> {
     try (NodeClient client = target.connect()) {
       List<AttachedEngine> before = list(client, operator);
       AttachedEngine engine = client.engines(operator).attachEngine(request).getEngine();
-      if (engine.getOnlyCount() != only.size()) {
-        throw new IOException(
-            "%s runs a release without --only and now offers all models of %s; upgrade it and repeat this command, or detach the engine with `rhizome engine rm`"
-                .formatted(client.name(), engine.getUrl()));
-      }
       // The node may have had the engine under another spelling of its address.
       List<String> urls = list(client, operator).stream().map(AttachedEngine::getUrl).toList();
       before.stream()

@@ -33,20 +33,15 @@ final class CallTimer {
     RequestTiming timing =
         received == null ? null : RequestTiming.parse(received.get(RequestTiming.TRAILER));
     if (timing == null) {
-      return "took " + whole + "; upgrade the node to see the parts";
+      return "took " + whole;
     }
     String parts =
-        "network %s, queue %s, preparation %s"
+        "network %s, queue %s, preparation %s, model %s"
             .formatted(
                 millis(timing.networkNanos()),
                 millis(timing.queueNanos()),
-                millis(timing.preparationNanos()));
-    if (timing.modelNanos() > 0 || timing.peerNanos() == 0) {
-      parts += ", model " + millis(timing.modelNanos());
-    }
-    if (timing.peerNanos() > 0) {
-      parts += ", older node " + millis(timing.peerNanos());
-    }
+                millis(timing.preparationNanos()),
+                millis(timing.modelNanos()));
     return "took %s in the mesh: %s (%s)".formatted(millis(timing.totalNanos()), parts, whole);
   }
 

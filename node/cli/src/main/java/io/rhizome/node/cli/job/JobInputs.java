@@ -89,7 +89,7 @@ public final class JobInputs {
         new RowInputs(
             rows.table(), undeclared ? RowInputs.declare(model, names, rows) : model, columns);
     if (names.isEmpty() && inputs.hasMatrix()) {
-      // A node of release 0.4 does not tell the names, even if the model has them.
+
       warn.accept(
           "warning: the node names no columns for model '%s', so it gets those of %s in the file's order; for another order, pass --columns"
               .formatted(model.getName(), file.name()));

@@ -70,8 +70,7 @@ public final class EventsCommand implements Callable<Integer> {
     Optional.ofNullable(history.site).ifPresent(query::setSite);
     Optional.ofNullable(history.region).ifPresent(query::setRegion);
     try (NodeClient client = node.connect()) {
-      EventAnswer answer =
-          HistoryOptions.call(client.address(), () -> client.reports().listEvents(query.build()));
+      EventAnswer answer = client.reports().listEvents(query.build());
       PrintWriter out = spec.commandLine().getOut();
       if (json) {
         out.println(Json.document(Json.of(answer)));

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
 import java.time.DateTimeException;
@@ -13,7 +11,6 @@ import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -80,18 +77,5 @@ final class HistoryOptions {
     return text.matches(".*T.*[Z+-].*")
         ? OffsetDateTime.parse(text).toZonedDateTime()
         : LocalDateTime.parse(text).atZone(now.getZone());
-  }
-
-  /** Makes a call for reports or events, and explains a node that keeps none. */
-  static <T> T call(Object address, Supplier<T> call) {
-    try {
-      return call.get();
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            address + " runs an older release, which keeps no history; ask an upgraded node", e);
-      }
-      throw e;
-    }
   }
 }

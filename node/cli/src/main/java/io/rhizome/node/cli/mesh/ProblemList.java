@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.mesh;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.PageOption;
@@ -23,12 +22,8 @@ record ProblemList(ListProblemsResponse mesh) {
     try {
       return new ProblemList(client.problems(request));
     } catch (StatusRuntimeException e) {
-      String reason =
-          e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-              ? "the node runs an earlier release"
-              : e.getMessage();
       return new ProblemList(
-          ListProblemsResponse.newBuilder().addMissing("the mesh: " + reason).build());
+          ListProblemsResponse.newBuilder().addMissing("the mesh: " + e.getMessage()).build());
     }
   }
 

@@ -74,7 +74,7 @@ final class ReportStatus {
   }
 
   private static ReportAnswer read(NodeClient client, ReportQuery.Builder query) {
-    return HistoryOptions.call(client.address(), () -> client.reports().getReports(query.build()));
+    return client.reports().getReports(query.build());
   }
 
   private int stepMinutes() {

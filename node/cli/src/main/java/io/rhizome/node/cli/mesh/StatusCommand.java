@@ -135,7 +135,7 @@ public final class StatusCommand implements Callable<Integer> {
       }
       table.row("problems", problems.summary());
       if (problems.isEmpty()) {
-        // A node of an earlier release has warnings only.
+        // The node's own faults must show even if it could not list those of the mesh.
         status.getWarningsList().forEach(warning -> table.row("warning", warning));
       }
       table.print(out);

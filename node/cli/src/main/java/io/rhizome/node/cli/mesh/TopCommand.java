@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;
 import java.io.IOException;
@@ -118,14 +116,6 @@ public final class TopCommand implements Callable<Integer> {
   }
 
   private static GetOverviewResponse fetch(NodeClient client) {
-    try {
-      return client.admin().getOverview(GetOverviewRequest.getDefaultInstance());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            client.address() + " runs an older release; upgrade it, or use: rhizome node ls", e);
-      }
-      throw e;
-    }
+    return client.admin().getOverview(GetOverviewRequest.getDefaultInstance());
   }
 }

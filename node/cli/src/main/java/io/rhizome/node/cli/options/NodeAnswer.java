@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
@@ -49,9 +48,7 @@ public record NodeAnswer<T>(NodeInfo node, @Nullable T value, String failure) {
     try (NodeClient client = entry.connectTo(node)) {
       return new NodeAnswer<>(node, call.make(client, node), "");
     } catch (StatusException | StatusRuntimeException | ConfigException e) {
-      boolean old = Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED;
-      return new NodeAnswer<>(
-          node, null, old ? "it runs an earlier release; upgrade it" : ErrorText.of(e));
+      return new NodeAnswer<>(node, null, ErrorText.of(e));
     }
   }
 

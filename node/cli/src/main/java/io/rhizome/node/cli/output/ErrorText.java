@@ -80,8 +80,13 @@ public final class ErrorText {
 
   private static String ofStatus(Status status) {
     String description = status.getDescription();
-    return description == null
-        ? "the node answered " + status.getCode()
-        : description + " (" + status.getCode() + ")";
+    String text =
+        description == null
+            ? "the node answered " + status.getCode()
+            : description + " (" + status.getCode() + ")";
+    return status.getCode() == Status.Code.UNIMPLEMENTED
+        ? text
+            + "; upgrade the node to this command's release, or check that the address is that of its gRPC port"
+        : text;
   }
 }

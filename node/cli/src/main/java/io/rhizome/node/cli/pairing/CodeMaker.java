@@ -2,8 +2,6 @@
 package io.rhizome.node.cli.pairing;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
@@ -53,17 +51,7 @@ record CodeMaker(NodeClient node, Identity operator) {
               List.of(change));
       request.addProposals(ByteString.copyFrom(PolicyCodec.encode(signed)));
     }
-    try {
-      return node.pairing(operator).createCode(request.build());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      throw new ConfigException(
-          "%s runs an earlier release, which cannot pair; ask an upgraded node with --node, or use: rhizome token create"
-              .formatted(node.address().endpoint()),
-          e);
-    }
+    return node.pairing(operator).createCode(request.build());
   }
 
   /** Asks what has become of a code. */

@@ -74,7 +74,7 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
     } catch (ExecutionException e) {
       throw new IOException(
           Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED
-              ? "%s is not a mesh port, or its node runs an earlier release; give the address that was printed with the code"
+              ? "%s is not a mesh port; give the address that was printed with the code"
                   .formatted(node)
               : "%s gives no answer (%s); give the address that was printed with the code, and let that port through the machine's firewall"
                   .formatted(node, Status.fromThrowable(e).getCode()),
@@ -103,7 +103,7 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
                           (begun, failure) -> {
                             if (failure == null && begun.knowsCode()) {
                               found.complete(begun);
-                            } else if (failure == null || isEarlierRelease(failure)) {
+                            } else if (failure == null) {
                               silent.remove(node);
                             }
                           });
@@ -113,10 +113,6 @@ public record CodeRedeemer(PairingCode code, @Nullable Endpoint address) {
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException(explainSearch(asked, silent), e);
     }
-  }
-
-  private static boolean isEarlierRelease(Throwable failure) {
-    return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   private static String explainSearch(Set<Endpoint> asked, Set<Endpoint> silent) {

@@ -110,7 +110,6 @@ final class PodPrepareCommand implements Callable<Integer> {
   @Option(names = "--seed", paramLabel = "HOST:PORT", description = "A further seed.")
   List<String> seeds = List.of();
 
-  // The chart sets the variable, because the image of an earlier release would refuse the option.
   @Option(
       names = "--alone",
       defaultValue = "${env:POD_ALONE:-false}",

@@ -61,16 +61,14 @@ public record DocumentCommit(CommandLine command, boolean json, boolean dryRun, 
   }
 
   /**
-   * Commits the records apart, so that they take none of the documents' limits, and so that voters
-   * of release 0.5 refuse only them. The next run makes up for a failure.
+   * Commits the records apart, so that they take none of the documents' limits. The next run makes
+   * up for a failure.
    */
   private static OptionalLong record(ApplySet set, PolicyView view, List<String> warnings) {
     try {
       return OptionalLong.of(view.propose(set.records(), true));
     } catch (StatusRuntimeException | ConfigException | IllegalArgumentException e) {
-      warnings.add(
-          "the documents are in force, but not recorded for --prune, which needs voters of release 0.6: "
-              + ErrorText.of(e));
+      warnings.add("the documents are in force, but not recorded for --prune:  " + ErrorText.of(e));
       return OptionalLong.empty();
     }
   }

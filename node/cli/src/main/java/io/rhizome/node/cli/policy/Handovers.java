@@ -3,8 +3,6 @@ package io.rhizome.node.cli.policy;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.cli.options.NodeAnswer;
-import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Handover;
@@ -16,8 +14,6 @@ import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.store.Digest;
-import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.PolicyStatusResponse;
 import java.io.IOException;
 import java.security.PublicKey;
 import java.util.ArrayList;
@@ -45,23 +41,6 @@ public final class Handovers {
     return in(policy)
         .flatMap(each -> each.kept().stream().filter(kept -> trust.counts(each.revoked(), kept)))
         .toList();
-  }
-
-  /** Returns false if the called node or a voter in reach runs release 0.5, which refuses one. */
-  public static boolean areTaken(NodeOption node, PolicyView view) {
-    List<NodeInfo> voters =
-        view.nodes().stream()
-            .filter(
-                each ->
-                    !each.getSelf()
-                        && NodeChoice.isUp(each)
-                        && view.voters().contains(each.getNodeId()))
-            .toList();
-    return view.status().getTakesHandovers()
-        && NodeAnswer.askEach(node, voters, (client, voter) -> PolicyStatuses.status(client))
-            .stream()
-            .flatMap(answer -> Stream.ofNullable(answer.value()))
-            .allMatch(PolicyStatusResponse::getTakesHandovers);
   }
 
   /**
@@ -104,8 +83,7 @@ public final class Handovers {
     if (missing.isEmpty()
         || key == null
         || revoked == null
-        || revoked.version() > view.snapshot().version()
-        || !areTaken(node, view)) {
+        || revoked.version() > view.snapshot().version()) {
       return missing;
     }
     Stream<Digest> earlier =

@@ -212,16 +212,9 @@ final class PolicyRecoverCommand implements Callable<Integer> {
     Map.Entry<String, PolicyStatusResponse> newest =
         all.answers().entrySet().stream()
             .filter(entry -> entry.getValue().getVersion() == all.newest())
-            .min(
-                Comparator.comparing(
-                        (Map.Entry<String, PolicyStatusResponse> entry) ->
-                            !entry.getValue().getTakesHandovers())
-                    .thenComparing(entry -> entry.getValue().hasSkippedVersions()))
+            .min(Comparator.comparing(entry -> entry.getValue().hasSkippedVersions()))
             .orElseThrow();
-    boolean possible =
-        status.getProtected()
-            && status.getTakesHandovers()
-            && newest.getValue().getTakesHandovers();
+    boolean possible = status.getProtected();
     if (possible && (takeNewer || all.haveVotersLostLogs())) {
       return newest.getKey();
     }
