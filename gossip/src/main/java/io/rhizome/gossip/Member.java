@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param reachability the current path to the member
  * @param coordinate the network coordinate from its last ack; null before the first
  * @param relaying whether it needs relays, and whether it can be one
+ * @param protocol the newest protocol that its release speaks
  */
 public record Member(
     NodeId id,
@@ -25,7 +26,15 @@ public record Member(
     Reachability reachability,
     @Nullable Coordinate coordinate,
     Relaying relaying,
-    PeerRelease release) {
+    int protocol) {
+  /**
+   * The protocol of this release. A release raises it if peers must tell it from the one before.
+   */
+  public static final int PROTOCOL = 6;
+
+  /** The protocol of the oldest release that works beside this one. */
+  public static final int OLDEST_PROTOCOL = 5;
+
   /** Creates a member of this release. */
   public Member(
       NodeId id,
@@ -36,16 +45,7 @@ public record Member(
       Reachability reachability,
       @Nullable Coordinate coordinate,
       Relaying relaying) {
-    this(
-        id,
-        status,
-        incarnation,
-        state,
-        rttNanos,
-        reachability,
-        coordinate,
-        relaying,
-        PeerRelease.SINCE_0_7);
+    this(id, status, incarnation, state, rttNanos, reachability, coordinate, relaying, PROTOCOL);
   }
 
   /** Creates a member that needs no relays. */
@@ -68,7 +68,12 @@ public record Member(
   /** Returns a copy with the given advertised state. */
   public Member withState(NodeState other) {
     return new Member(
-        id, status, incarnation, other, rttNanos, reachability, coordinate, relaying, release);
+        id, status, incarnation, other, rttNanos, reachability, coordinate, relaying, protocol);
+  }
+
+  /** True if the member's release is too old to work beside this one. */
+  public boolean isOutdated() {
+    return protocol < OLDEST_PROTOCOL;
   }
 
   /** SWIM's states, with a voluntary leave kept apart from a death. */

@@ -49,7 +49,7 @@ public final class Simulation {
   private final List<PacketObserver> packetObservers = new ArrayList<>();
   private final List<SendObserver> sendObservers = new ArrayList<>();
   private boolean traced = true;
-  private byte @Nullable [] meshKey;
+  private boolean sealed;
 
   /** Observes received packets. */
   @FunctionalInterface
@@ -104,8 +104,7 @@ public final class Simulation {
    * PacketSeal}.
    */
   public void sealed() {
-    meshKey = new byte[PacketSeal.KEY_BYTES];
-    fork().nextBytes(meshKey);
+    sealed = true;
   }
 
   /** Returns the latest node instance of each host, in order of first start. */
@@ -318,14 +317,13 @@ public final class Simulation {
   }
 
   private @Nullable PacketSeal seal(String host) {
-    byte[] key = meshKey;
-    if (key == null) {
+    if (!sealed) {
       return null;
     }
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     fork().nextBytes(boot);
     NodeId id = SimNode.idOf(host);
-    return new PacketSeal(key, "simulated", id, boot, new SimAuthority(id));
+    return new PacketSeal("simulated", id, boot, new SimAuthority(id));
   }
 
   private Random fork() {

@@ -92,13 +92,6 @@ final class SeedContact {
     resetSeeds(now, seeds);
   }
 
-  /** Ends the pause after attempts that nobody answered. */
-  void retryNow(long now) {
-    if (unanswered) {
-      resetSeeds(now, seeds);
-    }
-  }
-
   private void resetSeeds(long now, List<Endpoint> addresses) {
     seeds = addresses;
     members.clear();

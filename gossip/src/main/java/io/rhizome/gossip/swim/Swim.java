@@ -87,7 +87,6 @@ public final class Swim {
   private GossipSchedule schedule;
   private Bridges bridges;
   private LinkState linkState;
-  private OlderMembers older;
 
   private SiteLinks links = SiteLinks.ONE_SITE;
   private long reviewNanos = Long.MAX_VALUE;
@@ -145,7 +144,6 @@ public final class Swim {
   private void resetPeerState(long now) {
     dissemination = new Dissemination();
     table = new MemberTable(config, self, authority, verifier, dissemination, counters);
-    older = new OlderMembers(self, table, authority, verifier);
     sender = new PacketSender(config, own, table, dissemination);
     antiEntropy = new AntiEntropy(self, own, table, random);
     relaySelector = new RelaySelector(table, () -> relayAdvice, now);
@@ -218,13 +216,6 @@ public final class Swim {
   }
 
   /**
-   * Lets an isolated node contact its seeds at once, because the cause of their silence is gone.
-   */
-  public void retrySeeds(long nowNanos) {
-    seeds.retryNow(nowNanos);
-  }
-
-  /**
    * Advertises a new state of this node.
    *
    * @throws IllegalArgumentException if the state is too large, naming the part; nothing changes
@@ -288,11 +279,6 @@ public final class Swim {
     }
     Peer peer = table.get(prefix);
     return peer == null ? null : peer.id;
-  }
-
-  /** Tells the driver which members have no pair keys. Valid until the next call of this class. */
-  public OlderMembers older() {
-    return older;
   }
 
   /** Handles an authenticated packet and batches the replies to its sender. */

@@ -8,12 +8,10 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.swim.OlderMembers;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.PacketSource;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,7 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class GossipLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GossipLoop.class);
   private static final long CLOSE_SECONDS = 5;
-  private static final long PREVIOUS_KEY_SECONDS = 10;
+  private static final long WARNING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int MAX_STREAMED_WAITING = 1_024;
 
   /** The datagrams of one {@link #pingByDatagram}, some of which may be lost by chance. */
@@ -73,7 +70,7 @@ public final class GossipLoop implements AutoCloseable {
   private final Consumer<SwimEvent> observer;
   private final EventLog events = new EventLog(log);
   private final AtomicInteger streamedWaiting = new AtomicInteger();
-  private final SwimOutput out = new NetworkOutput(null);
+  private final SwimOutput out = new NetworkOutput();
   private final List<Consumer<MembershipView>> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> departure = new CompletableFuture<>();
   private volatile MembershipView view;
@@ -82,7 +79,7 @@ public final class GossipLoop implements AutoCloseable {
   private AddressChoice addresses = AddressChoice.ADVERTISED;
   private Consumer<NodeId> knocks = member -> {};
   private java.util.concurrent.@Nullable Future<?> tick;
-  private java.util.concurrent.@Nullable Future<?> previousKeyExpiry;
+  private long nextWarningNanos = System.nanoTime();
   private long tickNanos;
   private long malformed;
   private final Map<AwaitedAck, CompletableFuture<Boolean>> awaitedAcks = new HashMap<>();
@@ -96,14 +93,12 @@ public final class GossipLoop implements AutoCloseable {
    * @param self the local node's id
    * @param bind the UDP listen address, on the mesh port
    * @param config protocol timing and limits
-   * @param meshKey {@link PacketSeal#KEY_BYTES} secret bytes shared by all members, for those
-   *     without pair keys
    * @param authority signs and verifies records and gives the pairs' secrets, on the gossip thread
    * @param bootEpoch at least 1, higher than at any earlier start, and already persisted
    * @param initial the state to advertise
    * @param seeds the addresses to join through; empty for the first node of a mesh
    * @param random the protocol's source of randomness
-   * @param mesh the mesh name; packets of another mesh are rejected even with the same key
+   * @param mesh the mesh name; packets of another mesh are rejected
    * @param streams the fallback transport for members that datagrams do not reach
    * @param observer receives all events on the gossip thread; must not block
    */
@@ -111,7 +106,6 @@ public final class GossipLoop implements AutoCloseable {
       NodeId self,
       Endpoint bind,
       GossipConfig config,
-      Bytes meshKey,
       RecordAuthority authority,
       int bootEpoch,
       NodeState initial,
@@ -122,13 +116,6 @@ public final class GossipLoop implements AutoCloseable {
       Consumer<SwimEvent> observer) {
     public Settings {
       seeds = List.copyOf(seeds);
-    }
-
-    /** Omits the secret mesh key. */
-    @Override
-    public String toString() {
-      return "Settings[self=%s, bind=%s, bootEpoch=%d, seeds=%s]"
-          .formatted(self, bind, bootEpoch, seeds);
     }
   }
 
@@ -144,9 +131,7 @@ public final class GossipLoop implements AutoCloseable {
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     SecureRandom random = new SecureRandom();
     random.nextBytes(boot);
-    this.seal =
-        new PacketSeal(
-            settings.meshKey().toArray(), settings.mesh(), settings.self(), boot, authority);
+    this.seal = new PacketSeal(settings.mesh(), settings.self(), boot, authority);
     this.greetings = new Greetings(seal, random);
     this.view = swim.view();
     this.stats = snapshot();
@@ -276,7 +261,7 @@ public final class GossipLoop implements AutoCloseable {
         () -> {
           long nonce = ++lastPingNonce;
           awaitedAcks.put(new AwaitedAck(member, nonce), answered);
-          Runnable ping = () -> ping(member, at, nonce);
+          Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(nonce, member)));
           for (int i = 0; i < PINGS; i++) {
             var unused =
                 loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
@@ -293,14 +278,6 @@ public final class GossipLoop implements AutoCloseable {
     return answered.minimalCompletionStage();
   }
 
-  private void ping(NodeId member, Endpoint at, long nonce) {
-    List<Message> ping = List.of(new Message.Ping(nonce, member));
-    out.send(member, at, ping);
-    if (swim.older().mayContain(member)) {
-      send(new PacketSource(member, at, PacketSource.Link.DATAGRAM), PacketSeal.Key.MESH, ping);
-    }
-  }
-
   private void noteAcks(PacketSource sender, List<Message> packet) {
     if (awaitedAcks.isEmpty() || sender.link() != PacketSource.Link.DATAGRAM) {
       return;
@@ -314,23 +291,6 @@ public final class GossipLoop implements AutoCloseable {
         }
       }
     }
-  }
-
-  /**
-   * Switches to a new mesh key of {@link PacketSeal#KEY_BYTES} bytes, which only older members use.
-   * The previous key is accepted for another 10 s, since members do not switch simultaneously.
-   */
-  public void rekey(Bytes meshKey) {
-    run(
-        () -> {
-          seal.rekey(meshKey.toArray());
-          swim.retrySeeds(System.nanoTime());
-          if (previousKeyExpiry != null) {
-            previousKeyExpiry.cancel(false);
-          }
-          previousKeyExpiry =
-              loop.schedule(seal::forgetPrevious, PREVIOUS_KEY_SECONDS, TimeUnit.SECONDS);
-        });
   }
 
   /**
@@ -461,15 +421,18 @@ public final class GossipLoop implements AutoCloseable {
     if (!authority.admits(sender.id())) {
       return;
     }
-    if (opened.key() == PacketSeal.Key.NONE) {
+    if (opened.isGreeting()) {
       byte[] answer = Greetings.answer(opened.content());
       if (answer != null && mayReply(sender)) {
-        send(sender, PacketSeal.Key.PAIR, answer, null);
+        send(sender, answer, null);
       }
       return;
     }
-    if (opened.key() == PacketSeal.Key.PAIR && Greetings.isAnswer(opened.content())) {
-      onAnswer(sender, opened.content());
+    if (Greetings.isAnswer(opened.content())) {
+      List<Message> held = greetings.onAnswer(sender.id(), opened.content());
+      if (!held.isEmpty()) {
+        send(sender, held);
+      }
       return;
     }
     List<Message> packet;
@@ -481,20 +444,13 @@ public final class GossipLoop implements AutoCloseable {
           "malformed packet from {} at {}: {}", sender.id(), sender.address(), e.getMessage());
       return;
     }
-    if (opened.key() == PacketSeal.Key.MESH && !swim.older().accepts(sender, packet)) {
-      onUnproven(sender, packet);
-      return;
-    }
     if (sender.link() == PacketSource.Link.DATAGRAM) {
       if (datagrams != null) {
         datagrams.onReceived(sender.id(), sender.address(), bytes);
       }
       addresses.onDatagram(sender.id(), sender.address());
     }
-    deliver(sender, opened.key(), packet);
-    if (opened.key() == PacketSeal.Key.MESH) {
-      swim.older().onAccepted(sender);
-    }
+    deliver(sender, packet);
   }
 
   private boolean mayReply(PacketSource sender) {
@@ -502,57 +458,24 @@ public final class GossipLoop implements AutoCloseable {
         || greetings.tryReply(System.nanoTime(), sender.id());
   }
 
-  /** Handles the answer to a greeting, which a stranger may have caused and passed on. */
-  private void onAnswer(PacketSource sender, Bytes answer) {
-    if (swim.older().contains(sender.id()) && mayReply(sender)) {
-      // The sender was upgraded, and took a packet under the mesh key for a greeting. Ask for its
-      // new record.
-      reply(sender, PacketSeal.Key.PAIR, List.of(OlderMembers.aliveRequest(sender.id())));
-    }
-    reply(sender, PacketSeal.Key.PAIR, greetings.onAnswer(sender.id(), answer));
-  }
-
-  /** Handles a packet that any holder of the mesh key may have made. */
-  private void onUnproven(PacketSource sender, List<Message> packet) {
-    if (swim.older().mayContain(sender.id())) {
-      noteAcks(sender, packet);
-    } else {
-      seal.drops().notAuthentic++;
-    }
-    greetings.onUnproven(sender.id(), packet);
-    reply(sender, PacketSeal.Key.MESH, swim.older().answerUnproven(sender, packet));
-  }
-
-  private void deliver(PacketSource sender, PacketSeal.Key key, List<Message> packet) {
+  private void deliver(PacketSource sender, List<Message> packet) {
     noteAcks(sender, packet);
     Message.Ping ping = pingIn(packet);
     if (ping != null && ping.nonce() == KNOCK) {
       knocks.accept(sender.id());
       return;
     }
-    boolean upgraded = key == PacketSeal.Key.PAIR && swim.older().contains(sender.id());
-    swim.onPacket(
-        System.nanoTime(), sender, packet, upgraded ? new NetworkOutput(sender.id()) : out);
-    reply(sender, key, greetings.onProven(sender.id(), packet));
-  }
-
-  private void reply(PacketSource to, PacketSeal.Key key, List<Message> packet) {
-    if (!packet.isEmpty()) {
-      send(to, key, packet);
-    }
+    swim.onPacket(System.nanoTime(), sender, packet, out);
   }
 
   /** Seals and sends a packet. A node that is not admitted gets none. */
-  private void send(PacketSource to, PacketSeal.Key key, List<Message> packet) {
+  private void send(PacketSource to, List<Message> packet) {
     Message.Ping ping = pingIn(packet);
-    send(to, key, GossipCodec.encode(packet), ping == null ? null : ping.target());
+    send(to, GossipCodec.encode(packet), ping == null ? null : ping.target());
   }
 
-  private void send(PacketSource to, PacketSeal.Key key, byte[] content, @Nullable NodeId pinged) {
-    byte[] sealed =
-        key == PacketSeal.Key.MESH && authority.admits(to.id())
-            ? seal.sealWithMeshKey(content)
-            : seal.seal(to.id(), content);
+  private void send(PacketSource to, byte[] content, @Nullable NodeId pinged) {
+    byte[] sealed = seal.seal(to.id(), content);
     if (sealed == null) {
       return;
     }
@@ -584,12 +507,26 @@ public final class GossipLoop implements AutoCloseable {
   private final class Inbound implements UdpTransport.Receiver {
     @Override
     public void onDatagram(Endpoint from, byte[] content) {
+      long incompatible = seal.drops().incompatible;
       PacketSeal.Opened opened = seal.open(System.nanoTime(), content);
       if (opened != null) {
         onOpened(
             new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM),
             opened,
             content.length);
+      } else if (seal.drops().incompatible > incompatible) {
+        warnOfIncompatible(from);
+      }
+    }
+
+    /** Anybody can send such a packet, so it gets only a rare line in the log. */
+    private void warnOfIncompatible(Endpoint from) {
+      long now = System.nanoTime();
+      if (now - nextWarningNanos >= 0) {
+        nextWarningNanos = now + WARNING_PAUSE_NANOS;
+        log.warn(
+            "{} gossips in a format that this release does not speak, and is ignored; install the same release on that node",
+            from);
       }
     }
 
@@ -600,22 +537,9 @@ public final class GossipLoop implements AutoCloseable {
   }
 
   private final class NetworkOutput implements SwimOutput {
-    /** A node that has just used its pair key, although its last record says that it has none. */
-    private final @Nullable NodeId upgraded;
-
-    NetworkOutput(@Nullable NodeId upgraded) {
-      this.upgraded = upgraded;
-    }
-
-    private void sendTo(PacketSource to, List<Message> packet) {
-      boolean older =
-          swim.older().usesMeshKey(to.id(), to.link()) && !Objects.equals(to.id(), upgraded);
-      GossipLoop.this.send(to, older ? PacketSeal.Key.MESH : PacketSeal.Key.PAIR, packet);
-    }
-
     @Override
     public void send(NodeId to, Endpoint at, List<Message> packet) {
-      sendTo(new PacketSource(to, at, PacketSource.Link.DATAGRAM), packet);
+      GossipLoop.this.send(new PacketSource(to, at, PacketSource.Link.DATAGRAM), packet);
     }
 
     @Override
@@ -625,7 +549,7 @@ public final class GossipLoop implements AutoCloseable {
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      sendTo(new PacketSource(to, at, PacketSource.Link.STREAM), packet);
+      GossipLoop.this.send(new PacketSource(to, at, PacketSource.Link.STREAM), packet);
     }
 
     @Override

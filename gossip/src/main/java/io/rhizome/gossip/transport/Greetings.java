@@ -20,25 +20,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * this node                                     the node at the address
- *    |-- Have(random id), under the mesh key ------&gt;|
+ *    |-- its own id, and random bytes -------------&gt;|
  *    |&lt;- the end of that packet, under pair key ----|
  *    |-- the held packet, under the pair key ------&gt;|
  * </pre>
  *
- * <p>A node with pair keys answers without opening the greeting, so the two need not have the same
- * mesh key. Its answer is never the larger packet. Anybody can obtain an answer and deliver it from
- * any address, so it is no sign of life, and only this class reads it. An older node opens the
- * greeting, and asks for the record with the random id, as for any record that it lacks. It gets
- * the held packet once it has proved that it is an older member. Not thread-safe.
+ * <p>The answer is never the larger packet. Anybody can obtain an answer and deliver it from any
+ * address, so it is no sign of life, and only this class reads it. Not thread-safe.
  */
 final class Greetings {
-  /** Each greeting has two ids, and an attempt to join sends about 40 at most. */
-  private static final int MAX_IDS = 256;
+  /** An attempt to join sends about 40 greetings at most. */
+  private static final int MAX_HELD = 128;
 
   /** Bounds the packets that one greeting can cause. A name may stand for several nodes. */
   private static final int MAX_ANSWERS = 16;
-
-  private static final int MAX_UNPROVEN = 64;
 
   /** No message has the type 0, so an answer is no valid packet of gossip. */
   private static final short ANSWER_MARK = 0;
@@ -59,9 +54,6 @@ final class Greetings {
   private final Random random;
   private final Map<Integer, Held> byId = new LinkedHashMap<>();
 
-  /** The packets that are due to nodes which answered, but have not proved who they are. */
-  private final Map<NodeId, List<Message>> unproven = new LinkedHashMap<>();
-
   private final Map<NodeId, Integer> repliesByNode = new HashMap<>();
   private long repliesSinceNanos;
   private int replies;
@@ -75,12 +67,11 @@ final class Greetings {
 
   /** Holds a packet, and returns the sealed greeting to send in its place. */
   byte[] hold(List<Message> packet) {
-    int id = random.nextInt();
-    byte[] greeting =
-        seal.sealWithMeshKey(GossipCodec.encode(List.of(new Message.Have(List.of(id)))));
-    Held held = new Held(packet, new HashSet<>());
-    putBounded(byId, id, held, MAX_IDS);
-    putBounded(byId, endOf(ByteBuffer.wrap(greeting)), held, MAX_IDS);
+    byte[] greeting = seal.greeting(ANSWER_BYTES, random);
+    byId.put(endOf(ByteBuffer.wrap(greeting)), new Held(packet, new HashSet<>()));
+    if (byId.size() > MAX_HELD) {
+      byId.remove(byId.keySet().iterator().next());
+    }
     return greeting;
   }
 
@@ -102,7 +93,10 @@ final class Greetings {
 
   /** Returns the held packet that the sender of an {@link #answer} is due, or none. */
   List<Message> onAnswer(NodeId sender, Bytes answer) {
-    return release(sender, endOf(answer.buffer()));
+    Held held = byId.get(endOf(answer.buffer()));
+    return held != null && held.answered().size() < MAX_ANSWERS && held.answered().add(sender)
+        ? held.packet()
+        : List.of();
   }
 
   /**
@@ -123,46 +117,8 @@ final class Greetings {
     return true;
   }
 
-  /** Notes a packet whose sender has not proved who it is. */
-  void onUnproven(NodeId sender, List<Message> packet) {
-    List<Message> due = release(sender, packet);
-    if (!due.isEmpty()) {
-      putBounded(unproven, sender, due, MAX_UNPROVEN);
-    }
-  }
-
-  /** Notes an authentic packet. Returns the held packet that its sender is now due, or none. */
-  List<Message> onProven(NodeId sender, List<Message> packet) {
-    List<Message> waiting = unproven.remove(sender);
-    List<Message> due = release(sender, packet);
-    return due.isEmpty() && waiting != null ? waiting : due;
-  }
-
-  private List<Message> release(NodeId sender, List<Message> packet) {
-    // An older node answers a greeting with a single Want.
-    return packet.size() == 1
-            && packet.get(0) instanceof Message.Want want
-            && want.records().size() == 1
-        ? release(sender, want.records().get(0))
-        : List.of();
-  }
-
-  private List<Message> release(NodeId sender, int id) {
-    Held held = byId.get(id);
-    return held != null && held.answered().size() < MAX_ANSWERS && held.answered().add(sender)
-        ? held.packet()
-        : List.of();
-  }
-
-  /** Returns the end of a packet's tag, which only those who see the packet know. */
+  /** Returns the end of a packet, which only those who see the packet know. */
   private static int endOf(ByteBuffer sealed) {
     return sealed.getInt(sealed.limit() - Integer.BYTES);
-  }
-
-  private static <K, V> void putBounded(Map<K, V> map, K key, V value, int limit) {
-    map.put(key, value);
-    if (map.size() > limit) {
-      map.remove(map.keySet().iterator().next());
-    }
   }
 }

@@ -6,11 +6,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.RecordAuthority;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.util.List;
-import java.util.function.BiFunction;
+import java.util.Random;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -22,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * byte 0        magic and format, 0x51
- * byte 1        the version of this packet: 1 under the mesh key, 2 under a pair key
+ * byte 1        the version of this packet: 2, or 1 for a greeting
  * byte 2        the newest version that the sender speaks
  * bytes 3-34    sender
  * bytes 35-50   random bytes drawn when the sender started
@@ -34,17 +31,11 @@ import org.jspecify.annotations.Nullable;
  * repeat a nonce, since the random bytes differ. Invalid packets are counted by reason. Not
  * thread-safe.
  *
- * <p>Older nodes speak only version 1. Its key is HKDF-SHA256 (RFC 5869) of the mesh key, with
- * label and name of the mesh as salt and the sender and its random bytes as info. After {@link
- * #rekey} such packets are sealed with the new mesh key; those sealed with the one before still
- * open until {@link #forgetPrevious}, since not all members learn of it at once.
+ * <p>A {@linkplain Greetings greeting} has random bytes in place of ciphertext and tag.
  */
 public final class PacketSeal {
   /** Largest packet in bytes. */
   public static final int MAX_PACKET_BYTES = 1_200;
-
-  /** Length of the mesh key in bytes. */
-  public static final int KEY_BYTES = 32;
 
   /** Length of the random bytes drawn at start. */
   public static final int BOOT_BYTES = 16;
@@ -55,12 +46,10 @@ public final class PacketSeal {
   static final int HEADER_BYTES = OVERHEAD_BYTES - 16;
   static final int TAG_BYTES = 16;
 
-  private static final int MESH_KEY_VERSION = 1;
+  private static final int GREETING_VERSION = 1;
   private static final int PAIR_KEY_VERSION = 2;
   private static final byte MAGIC = 0x51;
-  private static final String LABEL = "rhizome gossip 1 ";
 
-  private final byte[] label;
   private final NodeId self;
   private final byte[] boot;
   /*
@@ -70,29 +59,16 @@ public final class PacketSeal {
   private final Cipher opening;
   private final Drops drops = new Drops();
   private final PairKeys pairs;
-  private final SenderSessions pairSessions = new SenderSessions();
-  /*
-   * The current key, followed by the previous key during a rotation.
-   */
-  private List<MeshKey> keys;
-  private SecretKeySpec sealKey;
+  private final SenderSessions sessions = new SenderSessions();
   private long counter;
 
-  /** The key that opened a packet. */
-  public enum Key {
-    /** The sender made the packet, for this node. */
-    PAIR,
-    /** Some holder of the mesh key made the packet. */
-    MESH,
-    /**
-     * The packet is a {@linkplain Greetings greeting}, which anybody may have made. Its content is
-     * the whole packet, still sealed.
-     */
-    NONE
-  }
-
-  /** A decrypted packet and the sender that it names. */
-  public record Opened(NodeId sender, Key key, Bytes content) {}
+  /**
+   * A decrypted packet and the sender that it names.
+   *
+   * @param isGreeting true if anybody may have made the packet; the content is then the whole
+   *     packet
+   */
+  public record Opened(NodeId sender, boolean isGreeting, Bytes content) {}
 
   /** Packets refused so far, by reason. */
   static final class Drops {
@@ -105,50 +81,19 @@ public final class PacketSeal {
   /** A packet that is not yet checked for replay. A greeting has no window. */
   private record Genuine(Opened opened, long number, @Nullable ReplayWindow window) {}
 
-  /** A mesh key and the sessions of the senders that use it. */
-  private final class MeshKey {
-    final byte[] bytes;
-    final Hkdf subkeys;
-    final SenderSessions senders = new SenderSessions();
-
-    MeshKey(byte[] bytes) {
-      if (bytes.length != KEY_BYTES) {
-        throw new IllegalArgumentException(
-            "meshKey must have %d bytes, not %d: write a new one with rhizome mesh init"
-                .formatted(KEY_BYTES, bytes.length));
-      }
-      this.bytes = bytes.clone();
-      this.subkeys = Hkdf.extract(bytes, label);
-    }
-
-    SecretKeySpec subkey(NodeId sender, byte[] senderBoot) {
-      byte[] info =
-          ByteBuffer.allocate(NodeId.BYTES + BOOT_BYTES)
-              .put(sender.bytes())
-              .put(senderBoot)
-              .array();
-      return new SecretKeySpec(subkeys.expand(info, 32), "AES");
-    }
-  }
-
   /**
    * Creates the seal for one process.
    *
-   * @param meshKey {@link #KEY_BYTES} bytes
-   * @param mesh the mesh name; packets of another mesh are rejected even with the same key
+   * @param mesh the mesh name; packets of another mesh are rejected
    * @param boot {@link #BOOT_BYTES} random bytes, never used before
    * @param authority gives the secrets of the pairs
    */
-  public PacketSeal(
-      byte[] meshKey, String mesh, NodeId self, byte[] boot, RecordAuthority authority) {
-    this.label = (LABEL + mesh).getBytes(StandardCharsets.UTF_8);
-    this.keys = List.of(new MeshKey(meshKey));
+  public PacketSeal(String mesh, NodeId self, byte[] boot, RecordAuthority authority) {
     if (boot.length != BOOT_BYTES) {
       throw new IllegalArgumentException("boot must have 16 bytes, not " + boot.length);
     }
     this.self = self;
     this.boot = boot.clone();
-    this.sealKey = keys.get(0).subkey(self, boot);
     this.pairs = new PairKeys(authority, mesh, self, boot);
     this.sealing = newCipher();
     this.opening = newCipher();
@@ -168,12 +113,16 @@ public final class PacketSeal {
    */
   public byte @Nullable [] seal(NodeId to, byte[] content) {
     SecretKeySpec key = pairs.to(to);
-    return key == null ? null : seal(PAIR_KEY_VERSION, key, content);
+    return key == null ? null : seal(key, content);
   }
 
-  /** Seals a packet that all holders of the mesh key can read, and that only older nodes open. */
-  byte[] sealWithMeshKey(byte[] content) {
-    return seal(MESH_KEY_VERSION, sealKey, content);
+  /** Returns a greeting that has the size of a sealed packet with that much content. */
+  byte[] greeting(int contentBytes, Random random) {
+    byte[] rest = new byte[contentBytes + TAG_BYTES];
+    random.nextBytes(rest);
+    byte[] packet = begin(GREETING_VERSION, counter++, contentBytes);
+    System.arraycopy(rest, 0, packet, HEADER_BYTES, rest.length);
+    return packet;
   }
 
   /** Derives the key for a node now, so that this does not lengthen the first round trip. */
@@ -181,20 +130,25 @@ public final class PacketSeal {
     var unused = pairs.to(node);
   }
 
-  private byte[] seal(int version, SecretKeySpec key, byte[] content) {
-    ByteBuffer packet = ByteBuffer.allocate(HEADER_BYTES + content.length + TAG_BYTES);
+  /** Returns a packet that has only its header. */
+  private byte[] begin(int version, long number, int contentBytes) {
+    ByteBuffer packet = ByteBuffer.allocate(OVERHEAD_BYTES + contentBytes);
     if (packet.capacity() > MAX_PACKET_BYTES) {
       throw new IllegalArgumentException(
           "a packet has at most 1200 bytes, not " + packet.capacity());
     }
-    long number = counter++;
     packet.put(MAGIC).put((byte) version).put((byte) PAIR_KEY_VERSION);
-    packet.put(self.bytes()).put(boot).putLong(number);
+    return packet.put(self.bytes()).put(boot).putLong(number).array();
+  }
+
+  private byte[] seal(SecretKeySpec key, byte[] content) {
+    long number = counter++;
+    byte[] packet = begin(PAIR_KEY_VERSION, number, content.length);
     try {
       sealing.init(Cipher.ENCRYPT_MODE, key, nonce(number));
-      sealing.updateAAD(packet.array(), 0, HEADER_BYTES);
-      sealing.doFinal(content, 0, content.length, packet.array(), HEADER_BYTES);
-      return packet.array();
+      sealing.updateAAD(packet, 0, HEADER_BYTES);
+      sealing.doFinal(content, 0, content.length, packet, HEADER_BYTES);
+      return packet;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("AES-GCM refused to seal", e);
     }
@@ -241,7 +195,7 @@ public final class PacketSeal {
     ByteBuffer header = ByteBuffer.wrap(packet, 1, HEADER_BYTES - 1);
     int version = header.get() & 0xff;
     int newest = header.get() & 0xff;
-    if (version < MESH_KEY_VERSION || version > PAIR_KEY_VERSION || newest < version) {
+    if (version < GREETING_VERSION || version > PAIR_KEY_VERSION || newest < PAIR_KEY_VERSION) {
       drops.incompatible++;
       return null;
     }
@@ -251,14 +205,12 @@ public final class PacketSeal {
     NodeId sender = NodeId.of(id);
     long number = header.getLong();
     Genuine genuine;
-    if (newest == MESH_KEY_VERSION) {
-      genuine = openWithMeshKey(packet, sender, senderBoot, number);
-    } else if (!pairs.isAvailable(nowNanos, sender)) {
+    if (!pairs.isAvailable(nowNanos, sender)) {
       genuine = null;
     } else if (version == PAIR_KEY_VERSION) {
-      genuine = open(packet, Key.PAIR, pairSessions, sender, senderBoot, number, pairs::from);
+      genuine = authenticate(packet, sender, senderBoot, number);
     } else {
-      genuine = new Genuine(new Opened(sender, Key.NONE, Bytes.of(packet)), number, null);
+      genuine = new Genuine(new Opened(sender, true, Bytes.of(packet)), number, null);
     }
     drops.notAuthentic += genuine == null ? 1 : 0;
     return genuine;
@@ -268,43 +220,10 @@ public final class PacketSeal {
     return drops;
   }
 
-  /** Switches to a new mesh key, and keeps accepting the previous one. */
-  public void rekey(byte[] meshKey) {
-    MeshKey before = keys.get(0);
-    if (!MessageDigest.isEqual(meshKey, before.bytes)) {
-      MeshKey next = new MeshKey(meshKey);
-      keys = List.of(next, before);
-      sealKey = next.subkey(self, boot);
-    }
-  }
-
-  /** Stops accepting the previous mesh key. */
-  public void forgetPrevious() {
-    keys = List.of(keys.get(0));
-  }
-
-  private @Nullable Genuine openWithMeshKey(
+  private @Nullable Genuine authenticate(
       byte[] packet, NodeId sender, byte[] senderBoot, long number) {
-    for (MeshKey key : keys) {
-      Genuine genuine =
-          open(packet, Key.MESH, key.senders, sender, senderBoot, number, key::subkey);
-      if (genuine != null) {
-        return genuine;
-      }
-    }
-    return null;
-  }
-
-  private @Nullable Genuine open(
-      byte[] packet,
-      Key kind,
-      SenderSessions sessions,
-      NodeId sender,
-      byte[] senderBoot,
-      long number,
-      BiFunction<NodeId, byte[], @Nullable SecretKeySpec> derive) {
     SenderSessions.Source source = sessions.find(sender, senderBoot);
-    SecretKeySpec key = source == null ? derive.apply(sender, senderBoot) : source.key;
+    SecretKeySpec key = source == null ? pairs.from(sender, senderBoot) : source.key;
     byte[] content = key == null ? null : decrypted(packet, key, number);
     if (key == null || content == null) {
       return null;
@@ -313,7 +232,7 @@ public final class PacketSeal {
       source = new SenderSessions.Source(sender, senderBoot, key);
       sessions.remember(source);
     }
-    return new Genuine(new Opened(source.sender, kind, Bytes.of(content)), number, source.window);
+    return new Genuine(new Opened(source.sender, false, Bytes.of(content)), number, source.window);
   }
 
   private byte @Nullable [] decrypted(byte[] packet, SecretKeySpec key, long number) {

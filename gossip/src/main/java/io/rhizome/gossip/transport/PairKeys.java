@@ -28,6 +28,7 @@ final class PairKeys {
    */
   static final int MAX_ASKED_PER_SECOND = 256;
 
+  private static final int KEY_BYTES = 32;
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final String LABEL = "rhizome gossip 2 ";
 
@@ -116,6 +117,6 @@ final class PairKeys {
             .put(receiver.bytes())
             .put(senderBoot)
             .array();
-    return new SecretKeySpec(Hkdf.extract(secret, label).expand(info, PacketSeal.KEY_BYTES), "AES");
+    return new SecretKeySpec(Hkdf.extract(secret, label).expand(info, KEY_BYTES), "AES");
   }
 }

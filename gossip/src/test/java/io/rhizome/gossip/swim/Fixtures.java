@@ -154,18 +154,4 @@ public final class Fixtures {
       events.clear();
     }
   }
-
-  /** Returns an alive record as release 0.4 signs it, whose newest protocol is 2. */
-  public static SignedRecord olderAlive(int of, SignedRecord now) {
-    byte[] value = now.value().toArray();
-    value[1] = 2;
-    SignedRecord bare =
-        new SignedRecord(id(of), now.key(), now.version(), Bytes.of(value), Bytes.EMPTY);
-    return new SignedRecord(
-        id(of),
-        now.key(),
-        now.version(),
-        bare.value(),
-        Bytes.of(authority(of).sign(bare.signedBytes())));
-  }
 }

@@ -42,21 +42,6 @@ class SeedContactTest {
   }
 
   @Test
-  void anIsolatedNodeRetriesAtOnceWhenAskedTo() {
-    contact.join(0, List.of(endpoint(1)));
-    long now = 0;
-    for (int i = 0; i < 10; i++) {
-      now = contact.nextDeadlineNanos();
-      var unused = contact.attempt(now, new UsableMembers());
-    }
-    assertThat(contact.isDue(now + SECOND)).isFalse();
-
-    contact.retryNow(now + SECOND);
-
-    assertThat(contact.isDue(now + SECOND)).isTrue();
-  }
-
-  @Test
   void aJoinedNodeTriesOnlySeedsThatAreNotMembers() {
     contact.join(0, List.of(endpoint(1), endpoint(2)));
     assertThat(contact.attempt(0, inUse(1)).seeds()).containsExactly(endpoint(2));

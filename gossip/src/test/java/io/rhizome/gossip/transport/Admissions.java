@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** The authority of one node, whose policy a test changes. */
 final class Admissions implements RecordAuthority {
   final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();
-  volatile boolean protectedMesh;
   final AtomicInteger agreements = new AtomicInteger();
   private final RecordAuthority keys;
 
@@ -23,11 +22,6 @@ final class Admissions implements RecordAuthority {
   @Override
   public boolean admits(NodeId sender) {
     return !revoked.contains(sender);
-  }
-
-  @Override
-  public boolean isProtected() {
-    return protectedMesh;
   }
 
   @Override

@@ -4,7 +4,6 @@ package io.rhizome.gossip.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
@@ -69,10 +68,6 @@ class GossipLoopTest {
           64,
           GossipConfig.Lifeguard.ON);
 
-  private static final Bytes KEY =
-      Bytes.of(
-          "an example key of 32 bytes, 0123".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-
   private static final String MESH = "test";
 
   private final List<GossipLoop> loops = new ArrayList<>();
@@ -87,9 +82,9 @@ class GossipLoopTest {
   void threeNodesMeetAndSeeOneDie() throws Exception {
     config = FAST;
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
-    GossipLoop two = start(2, freePort(), KEY, List.of(new Endpoint("localhost", port)));
-    GossipLoop three = start(3, freePort(), KEY, List.of(new Endpoint("127.0.0.1", port)));
+    GossipLoop one = start(1, port, List.of());
+    GossipLoop two = start(2, freePort(), List.of(new Endpoint("localhost", port)));
+    GossipLoop three = start(3, freePort(), List.of(new Endpoint("127.0.0.1", port)));
     for (GossipLoop loop : loops) {
       for (int node = 1; node <= 3; node++) {
         await(loop, node, Status.ALIVE);
@@ -108,8 +103,8 @@ class GossipLoopTest {
   @Test
   void aPeerSeesANodeLeave() throws Exception {
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
-    GossipLoop two = start(2, freePort(), KEY, List.of(new Endpoint("127.0.0.1", port)));
+    GossipLoop one = start(1, port, List.of());
+    GossipLoop two = start(2, freePort(), List.of(new Endpoint("127.0.0.1", port)));
     await(one, 2, Status.ALIVE);
     await(two, 1, Status.ALIVE);
 
@@ -122,9 +117,9 @@ class GossipLoopTest {
   @Test
   void publishedStateReachesAPeer() throws Exception {
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
+    GossipLoop one = start(1, port, List.of());
     int otherPort = freePort();
-    GossipLoop two = start(2, otherPort, KEY, List.of(new Endpoint("127.0.0.1", port)));
+    GossipLoop two = start(2, otherPort, List.of(new Endpoint("127.0.0.1", port)));
     await(two, 1, Status.ALIVE);
     NodeState loaded = state(2, otherPort, 30);
     two.publish(loaded);
@@ -135,21 +130,10 @@ class GossipLoopTest {
         .hasMessageContaining("models has 600 entries");
   }
 
-  /** Threat model: an admitted node cannot "isolate another with a false mesh key". */
-  @Test
-  void membersMeetWhateverMeshKeysTheyHave() throws Exception {
-    int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
-    Bytes other = Bytes.of(new byte[32]);
-    GossipLoop two = start(2, freePort(), other, List.of(new Endpoint("127.0.0.1", port)));
-    await(one, 2, Status.ALIVE);
-    await(two, 1, Status.ALIVE);
-  }
-
   @Test
   void aPlainPacketIsCountedAndNotAnswered() throws Exception {
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
+    GossipLoop one = start(1, port, List.of());
     try (DatagramSocket plain = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       byte[] content = new byte[100];
       plain.send(
@@ -163,7 +147,7 @@ class GossipLoopTest {
   void anAddressInUseIsNamed() throws Exception {
     try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
-      assertThatThrownBy(() -> start(1, port, KEY, List.of()))
+      assertThatThrownBy(() -> start(1, port, List.of()))
           .isInstanceOf(BindException.class)
           .hasMessageContaining("127.0.0.1:" + port);
     }
@@ -172,7 +156,7 @@ class GossipLoopTest {
   @Test
   void acceptsAJoinOverAStream() throws Exception {
     HeldStreams streams = new HeldStreams();
-    GossipLoop one = start(1, freePort(), KEY, List.of(), MESH, streams);
+    GossipLoop one = start(1, freePort(), List.of(), MESH, streams);
     streams.deliver(Fixtures.id(2), sealed(2, MESH, joinOf(2)));
     await(one, 2, Status.ALIVE);
   }
@@ -180,21 +164,20 @@ class GossipLoopTest {
   @Test
   void dropsAndCountsStreamPacketsSealedByAThirdNode() throws Exception {
     HeldStreams streams = new HeldStreams();
-    GossipLoop one = start(1, freePort(), KEY, List.of(), MESH, streams);
+    GossipLoop one = start(1, freePort(), List.of(), MESH, streams);
     streams.deliver(Fixtures.id(3), sealed(2, MESH, joinOf(2)));
     await(() -> one.stats().droppedNotAuthentic() == 1, one);
     assertThat(one.view().members()).hasSize(1);
   }
 
   @Test
-  void rejectsANodeOfAnotherMeshWithTheSameKey() throws Exception {
+  void rejectsANodeOfAnotherMesh() throws Exception {
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
+    GossipLoop one = start(1, port, List.of());
     GossipLoop two =
         start(
             2,
             freePort(),
-            KEY,
             List.of(new Endpoint("127.0.0.1", port)),
             "other",
             new NoStreamTransport());
@@ -207,7 +190,7 @@ class GossipLoopTest {
   @Test
   void noUnsealedPacketIsEverAnswered() throws Exception {
     int port = freePort();
-    GossipLoop one = start(1, port, KEY, List.of());
+    GossipLoop one = start(1, port, List.of());
     byte[] genuine = sealed(2, MESH, joinOf(2));
     Random random = new Random(7);
     try (DatagramSocket stranger = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
@@ -255,16 +238,16 @@ class GossipLoopTest {
   private static byte[] sealed(int node, String mesh, List<Message> packet) {
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     return Objects.requireNonNull(
-        new PacketSeal(KEY.toArray(), mesh, Fixtures.id(node), boot, Fixtures.authority(node))
+        new PacketSeal(mesh, Fixtures.id(node), boot, Fixtures.authority(node))
             .seal(Fixtures.id(1), GossipCodec.encode(packet)));
   }
 
-  private GossipLoop start(int node, int port, Bytes key, List<Endpoint> seeds) throws IOException {
-    return start(node, port, key, seeds, MESH, new NoStreamTransport());
+  private GossipLoop start(int node, int port, List<Endpoint> seeds) throws IOException {
+    return start(node, port, seeds, MESH, new NoStreamTransport());
   }
 
   private GossipLoop start(
-      int node, int port, Bytes key, List<Endpoint> seeds, String mesh, StreamTransport streams)
+      int node, int port, List<Endpoint> seeds, String mesh, StreamTransport streams)
       throws IOException {
     GossipLoop loop =
         GossipLoop.start(
@@ -272,7 +255,6 @@ class GossipLoopTest {
                 Fixtures.id(node),
                 new Endpoint("127.0.0.1", port),
                 config,
-                key,
                 Fixtures.authority(node),
                 1,
                 state(node, port, 0),

@@ -3,7 +3,6 @@ package io.rhizome.gossip.transport;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Patience;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.Test;
 
 /** Uses real sockets. Skipped if the machine has no IPv6. */
 class GossipOverIpv6Test {
-  private static final Bytes KEY = Bytes.of(new byte[PacketSeal.KEY_BYTES]);
 
   private final List<GossipLoop> loops = new ArrayList<>();
 
@@ -60,7 +58,6 @@ class GossipOverIpv6Test {
                 Fixtures.id(node),
                 new Endpoint(bind, at.port()),
                 GossipConfig.defaults(),
-                KEY,
                 Fixtures.authority(node),
                 1,
                 state,

@@ -53,10 +53,9 @@ class PacketFuzzTest {
   private long now;
 
   private static PacketSeal seal(int node) {
-    byte[] key = new byte[PacketSeal.KEY_BYTES];
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     boot[0] = (byte) node;
-    return new PacketSeal(key, MESH, Fixtures.id(node), boot, Fixtures.authority(node));
+    return new PacketSeal(MESH, Fixtures.id(node), boot, Fixtures.authority(node));
   }
 
   @Test
@@ -98,7 +97,7 @@ class PacketFuzzTest {
         byte[] changed = mutator.mutated(genuine);
         if (!Arrays.equals(genuine, changed)) {
           PacketSeal.Opened opened = victimSeal.open(now, changed);
-          assertThat(opened == null || opened.key() == PacketSeal.Key.NONE)
+          assertThat(opened == null || opened.isGreeting())
               .as("changed after it was sealed")
               .isTrue();
         }

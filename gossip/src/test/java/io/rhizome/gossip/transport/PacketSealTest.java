@@ -16,15 +16,12 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class PacketSealTest {
-  private static final byte[] KEY = filled(32, 1);
   private static final byte[] CONTENT = {1, 2, 3};
 
   private final PacketSeal sender =
-      new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
+      new PacketSeal("", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
   private final PacketSeal receiver =
-      new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
-
-  private final OlderSeal older = new OlderSeal(KEY, "");
+      new PacketSeal("", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
 
   @Test
   void opensASealedPacketAndIdentifiesTheSender() {
@@ -93,11 +90,9 @@ class PacketSealTest {
   /** Threat model: anyone who reaches the mesh port cannot "read or forge gossip". */
   @Test
   void dropsAPacketSealedInAnotherMesh() {
-    PacketSeal named =
-        new PacketSeal(KEY, "mesh", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
+    PacketSeal named = new PacketSeal("mesh", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
     assertThat(receiver.open(0, seal(named, CONTENT))).isNull();
-    PacketSeal same =
-        new PacketSeal(KEY, "mesh", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
+    PacketSeal same = new PacketSeal("mesh", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
     assertThat(same.open(0, seal(named, CONTENT))).isNotNull();
   }
 
@@ -111,8 +106,7 @@ class PacketSealTest {
   @Test
   void acceptsPacketsOfARestartedSender() {
     receiver.open(0, seal(sender, CONTENT));
-    PacketSeal again =
-        new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 3), Fixtures.authority(1));
+    PacketSeal again = new PacketSeal("", Fixtures.id(1), filled(16, 3), Fixtures.authority(1));
     assertThat(receiver.open(0, seal(again, CONTENT))).isNotNull();
   }
 
@@ -159,8 +153,7 @@ class PacketSealTest {
   /** Threat model: an admitted node cannot "speak as another, in gossip either". */
   @Test
   void aThirdMemberCannotSealInTheSendersName() {
-    PacketSeal forger =
-        new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 1), Fixtures.authority(3));
+    PacketSeal forger = new PacketSeal("", Fixtures.id(1), filled(16, 1), Fixtures.authority(3));
     assertThat(receiver.open(0, seal(forger, CONTENT))).isNull();
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
@@ -171,7 +164,7 @@ class PacketSealTest {
     byte[] packet = seal(sender, CONTENT);
     for (int posed : List.of(2, 3)) {
       PacketSeal third =
-          new PacketSeal(KEY, "", Fixtures.id(posed), filled(16, 3), Fixtures.authority(3));
+          new PacketSeal("", Fixtures.id(posed), filled(16, 3), Fixtures.authority(3));
       assertThat(third.open(0, packet)).isNull();
     }
   }
@@ -188,7 +181,7 @@ class PacketSealTest {
   @Test
   void aNodeThatIsNoLongerAdmittedHasNoKeyInEitherDirection() {
     Admissions admissions = new Admissions(2);
-    PacketSeal seal = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), admissions);
+    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), admissions);
     assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
     assertThat(seal.seal(Fixtures.id(1), CONTENT)).isNotNull();
     admissions.revoked.add(Fixtures.id(1));
@@ -199,7 +192,7 @@ class PacketSealTest {
   @Test
   void forgedPacketsCostOneAgreementForEachAdmittedNodeAtALimitedRate() {
     Admissions admissions = new Admissions(2);
-    PacketSeal seal = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), admissions);
+    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), admissions);
     assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
     admissions.revoked.add(Fixtures.id(3));
     int nodes = PairKeys.MAX_ASKED_PER_SECOND + 50;
@@ -234,64 +227,26 @@ class PacketSealTest {
     assertThat(receiver.open(0, packet)).isNotNull();
     for (int start = 0; start < 8_200; start++) {
       byte[] boot = ByteBuffer.allocate(16).putInt(start).array();
-      PacketSeal third = new PacketSeal(KEY, "", Fixtures.id(3), boot, Fixtures.authority(3));
+      PacketSeal third = new PacketSeal("", Fixtures.id(3), boot, Fixtures.authority(3));
       assertThat(receiver.open(0, seal(third, CONTENT))).isNotNull();
     }
     assertThat(receiver.open(0, packet)).isNull();
   }
 
   @Test
-  void anOlderNodeOpensWhatIsSealedWithTheMeshKeyAndANewerOneDoesNot() {
-    byte[] packet = sender.sealWithMeshKey(CONTENT);
-    assertThat(older.open(packet)).contains(CONTENT);
-    assertThat(older.open(seal(sender, CONTENT))).isEmpty();
+  void aGreetingNamesItsSenderAndProvesNothing() {
+    byte[] packet = sender.greeting(6, new Random(1));
+    assertThat(packet).hasSize(81).startsWith(0x51, 1, 2);
     assertThat(receiver.open(0, packet))
-        .isEqualTo(new PacketSeal.Opened(Fixtures.id(1), PacketSeal.Key.NONE, Bytes.of(packet)));
+        .isEqualTo(new PacketSeal.Opened(Fixtures.id(1), true, Bytes.of(packet)));
   }
 
   @Test
-  void opensAnOlderNodesPacketOnceAndOnlyWithTheSameMeshKey() {
-    byte[] packet = older.seal(Fixtures.id(1), CONTENT);
-    assertThat(receiver.open(0, packet))
-        .isEqualTo(new PacketSeal.Opened(Fixtures.id(1), PacketSeal.Key.MESH, Bytes.of(CONTENT)));
+  void dropsThePacketOfASenderWithoutPairKeysAsIncompatible() {
+    byte[] packet = sender.greeting(6, new Random(1));
+    packet[2] = 1;
     assertThat(receiver.open(0, packet)).isNull();
-    assertThat(receiver.open(0, new OlderSeal(filled(32, 9), "").seal(Fixtures.id(1), CONTENT)))
-        .isNull();
-    assertThat(receiver.drops().notAuthentic).isEqualTo(1);
-  }
-
-  @Test
-  void acceptsThePreviousMeshKeyUntilItIsForgotten() {
-    byte[] before = older.seal(Fixtures.id(1), CONTENT);
-    byte[] late = older.seal(Fixtures.id(1), CONTENT);
-    receiver.rekey(filled(32, 5));
-    assertThat(receiver.open(0, before)).isNotNull();
-    receiver.forgetPrevious();
-    assertThat(receiver.open(0, late)).isNull();
-    assertThat(receiver.drops().notAuthentic).isEqualTo(1);
-  }
-
-  @Test
-  void sealsWithTheNewMeshKeyAtOnce() {
-    sender.rekey(filled(32, 5));
-    assertThat(older.open(sender.sealWithMeshKey(CONTENT))).isEmpty();
-    assertThat(new OlderSeal(filled(32, 5), "").open(sender.sealWithMeshKey(CONTENT))).isPresent();
-  }
-
-  @Test
-  void rekeyingWithTheSameKeyKeepsThePreviousKey() {
-    receiver.rekey(filled(32, 5));
-    receiver.rekey(filled(32, 5));
-    assertThat(receiver.open(0, older.seal(Fixtures.id(1), CONTENT))).isNotNull();
-  }
-
-  @Test
-  void aKeyOfAnotherLengthIsRefusedByName() {
-    assertThatThrownBy(
-            () ->
-                new PacketSeal(
-                    new byte[16], "", Fixtures.id(1), filled(16, 1), Fixtures.authority(1)))
-        .hasMessageContaining("meshKey must have 32 bytes, not 16");
+    assertThat(receiver.drops().incompatible).isEqualTo(1);
   }
 
   @Test

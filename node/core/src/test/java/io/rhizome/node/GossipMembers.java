@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.gossip.transport.PacketSeal;
 import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
@@ -48,8 +46,6 @@ public final class GossipMembers implements AutoCloseable {
           64,
           GossipConfig.Lifeguard.ON);
 
-  private static final Bytes KEY = Bytes.of(new byte[PacketSeal.KEY_BYTES]);
-
   private final List<Identity> identities = new ArrayList<>();
   private final List<GossipLoop> loops = new ArrayList<>();
   private final List<SwimEvent> events = new CopyOnWriteArrayList<>();
@@ -88,7 +84,6 @@ public final class GossipMembers implements AutoCloseable {
                 id(node),
                 bind,
                 QUICK,
-                KEY,
                 new Signing(identities.get(node), enrolled),
                 1,
                 state,

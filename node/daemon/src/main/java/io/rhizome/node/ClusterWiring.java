@@ -287,7 +287,6 @@ final class ClusterWiring {
         id,
         new Endpoint(config.mesh().bind(), config.mesh().port()),
         GossipConfig.defaults(),
-        enrollments.known().meshKey().orElseThrow(),
         signing,
         epoch.next(),
         advertisement.state(),

@@ -8,10 +8,10 @@ import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.cluster.EnrollmentsWriter;
-import io.rhizome.node.core.cluster.MeshKeys;
+import io.rhizome.node.core.cluster.RevocationInquiry;
 import io.rhizome.node.core.cluster.RevocationNotice;
 import io.rhizome.node.core.cluster.join.AddressCalls;
-import io.rhizome.node.core.cluster.join.MeshKeySeeker;
+import io.rhizome.node.core.cluster.join.RevocationClient;
 import io.rhizome.node.core.cluster.join.VoterSearch;
 import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
@@ -66,7 +66,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -255,13 +254,11 @@ final class PolicyWiring {
     return quorum.store().image();
   }
 
-  private int countPossibleVoters(Collection<NodeId> otherVoters) {
-    return quorum.countPossibleVoters(
+  private int countPossibleVoters() {
+    return (int)
         cluster.enrolled.current().nodes().stream()
-            .map(node -> node.id())
-            .filter(votingRights::accepts)
-            .toList(),
-        otherVoters);
+            .filter(node -> votingRights.accepts(node.id()))
+            .count();
   }
 
   private Epochs openEpochs() throws IOException {
@@ -313,8 +310,7 @@ final class PolicyWiring {
           return AtomixPolicyStore.start(
               VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
                   .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
-                  .backedBy(
-                      this::keepCopy, () -> countPossibleVoters(otherVoters), reserve::release)
+                  .backedBy(this::keepCopy, this::countPossibleVoters, reserve::release)
                   .verifiedBy(verifier, this::trustedPolicy),
               new FencedTransport(voters, epochs, label),
               rules,
@@ -351,20 +347,14 @@ final class PolicyWiring {
         blocking);
   }
 
-  /** Applies the enrollments, revocations and gossip keys of policy from now on. */
+  /** Applies the enrollments and revocations of policy from now on. */
   void followEnrollments(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
       throws SSLException {
-    MeshKeys keys =
-        new MeshKeys(
-            gossip::rekey,
-            gossip::view,
-            cluster.enrolled.current(),
-            cluster.config.seeds(),
-            cluster.peerAddresses.inTurn());
-    MeshKeySeeker seeker =
-        new MeshKeySeeker(
-            cluster.loops, cluster.tls, cluster.tunnels, keys::offer, voterSearch::onCalledRevoked);
-    cluster.enrolled.onChange(keys::onEnrollments);
+    RevocationInquiry inquiry =
+        new RevocationInquiry(gossip::view, cluster.config.seeds(), cluster.peerAddresses.inTurn());
+    RevocationClient asking =
+        new RevocationClient(
+            cluster.loops, cluster.tls, cluster.tunnels, voterSearch::onCalledRevoked);
     cluster.enrolled.onChange(now -> mesh.closeRevoked());
     cluster.enrolled.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
     cluster.enrolled.current().revocation(cluster.id).ifPresent(revocation::onRevoked);
@@ -399,7 +389,7 @@ final class PolicyWiring {
             saving.start();
           }
         });
-    quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
+    quorum.repeat(RECONCILE_MILLIS, () -> inquiry.tick(quorum.store().status(), asking::ask));
     quorum.repeat(RECONCILE_MILLIS, () -> voterSearch.tick(cluster.runtime.nanos()));
   }
 
@@ -452,7 +442,7 @@ final class PolicyWiring {
                                 .map(KnownMember::name)
                                 .findFirst()
                                 .orElse(cluster.id.shortName())),
-                    ProtectionAdvice.of(store, cluster.membership.get()))
+                    ProtectionAdvice.of(store))
                 .flatMap(Optional::stream)
                 .toList());
   }

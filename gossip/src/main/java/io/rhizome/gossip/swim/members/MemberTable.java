@@ -210,7 +210,7 @@ public final class MemberTable {
    * open challenge. For an older one it is the owner's latest record, if the owner is unusable or
    * has a later boot epoch. Only such a signed record can make a node raise a lost boot epoch.
    */
-  public @Nullable Message correctionFor(SignedRecord stale) {
+  private @Nullable Message correctionFor(SignedRecord stale) {
     Peer peer = get(stale.owner());
     SignedRecord last = peer == null ? tombstones.get(stale.owner()) : peer.latestRecord();
     if (last == null || stale.version() == last.version()) {
@@ -221,14 +221,14 @@ public final class MemberTable {
   }
 
   /** True if this incarnation of an alive record's owner, or a later one, is known already. */
-  public boolean isStale(SignedRecord alive) {
+  private boolean isStale(SignedRecord alive) {
     Peer peer = get(alive.owner());
     return alive.version()
         <= (peer == null ? tombstoneIncarnation(alive.owner().prefix()) : peer.incarnation());
   }
 
   /** True if a node is no member, and its alive record would not make it one. */
-  public boolean ignores(NodeId node) {
+  private boolean ignores(NodeId node) {
     return get(node) == null && sites.isAtOtherLeaf(node) && sites.ignoresLeaves();
   }
 

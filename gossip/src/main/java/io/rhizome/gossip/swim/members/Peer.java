@@ -42,9 +42,6 @@ public final class Peer {
   /** True if the member's site is a leaf, and not this node's. Only {@link SiteMap} changes it. */
   public boolean leaf;
 
-  /** True if the member has shown over TLS that it has no pair keys. */
-  public boolean provedOlder;
-
   /** The time at which this node last began a probe of the member. */
   public long probedNanos = Long.MIN_VALUE / 2;
 
@@ -131,7 +128,6 @@ public final class Peer {
 
   /** Stores an alive record with a higher incarnation. */
   void setAlive(SignedRecord record, Contact newContact) {
-    provedOlder &= !newContact.release().hasPairKeys();
     alive = record;
     leave = null;
     incarnation = record.version();
@@ -200,7 +196,7 @@ public final class Peer {
               reachability,
               coordinate,
               interner.intern(contact.relaying()),
-              contact.release());
+              contact.protocolMax());
       shown = last;
     }
     return last;

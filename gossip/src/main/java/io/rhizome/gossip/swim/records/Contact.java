@@ -4,7 +4,6 @@ package io.rhizome.gossip.swim.records;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Relaying;
 import java.util.List;
 
@@ -37,10 +36,6 @@ public record Contact(
       throw new IllegalArgumentException(
           "protocol range must lie in 1 to 255: " + protocolMin + " to " + protocolMax);
     }
-  }
-
-  public PeerRelease release() {
-    return PeerRelease.ofProtocol(protocolMax);
   }
 
   public Relaying relaying() {

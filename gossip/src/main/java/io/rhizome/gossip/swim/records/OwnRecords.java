@@ -6,7 +6,6 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.Coordinate;
@@ -33,8 +32,6 @@ public final class OwnRecords {
   static final int MAX_MODELS = 512;
 
   static final int TOMBSTONES = 100;
-
-  private static final int OLDEST_PROTOCOL = 1;
 
   private final NodeId self;
   private final RecordAuthority authority;
@@ -95,7 +92,7 @@ public final class OwnRecords {
 
   Contact contact() {
     return new Contact(
-        state.mesh(), state.api(), state.cell(), relays, OLDEST_PROTOCOL, PeerRelease.PROTOCOL);
+        state.mesh(), state.api(), state.cell(), relays, Member.OLDEST_PROTOCOL, Member.PROTOCOL);
   }
 
   /** The site of this node; empty if it has none. */

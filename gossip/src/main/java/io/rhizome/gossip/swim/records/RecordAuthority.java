@@ -13,11 +13,6 @@ public interface RecordAuthority {
   /** True if packets from the node are accepted. */
   boolean admits(NodeId sender);
 
-  /** True if the mesh is protected, so that only TLS can prove that a node has no pair keys. */
-  default boolean isProtected() {
-    return false;
-  }
-
   /**
    * Returns the secret that only this node and the other can compute, or null if the other is not
    * admitted. It never changes, and takes about a millisecond, so callers keep it.

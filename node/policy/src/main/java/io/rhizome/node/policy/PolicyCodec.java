@@ -157,7 +157,7 @@ public final class PolicyCodec {
     return table;
   }
 
-  /** Encodes a record. Releases before 0.5 can read it if it has no origin. */
+  /** Encodes a record. */
   public static byte[] encode(PolicyRecord record) {
     return written(out -> writeAlone(out, record));
   }
@@ -184,10 +184,7 @@ public final class PolicyCodec {
     return readRecord(in, null);
   }
 
-  /**
-   * Encodes an image. Its size is at most slightly above the totals in {@link PolicyLimits}.
-   * Releases before 0.5 can read it if it has no origins.
-   */
+  /** Encodes an image. Its size is at most slightly above the totals in {@link PolicyLimits}. */
   public static byte[] encode(PolicyImage image) {
     OriginTable table = new OriginTable();
     image.origins().values().forEach(table::number);

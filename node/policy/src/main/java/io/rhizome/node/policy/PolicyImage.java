@@ -34,11 +34,6 @@ public record PolicyImage(
     this(snapshot, records, Collections.emptySortedMap());
   }
 
-  /** Returns this image as releases before 0.5 read it. */
-  public PolicyImage withoutOrigins() {
-    return new PolicyImage(snapshot, records.stream().map(PolicyRecord::withoutOrigin).toList());
-  }
-
   /** Returns whether release 0.4 stored this copy of a protected policy. */
   public boolean lacksOrigins() {
     return snapshot.isProtected() && origins.isEmpty();

@@ -44,11 +44,6 @@ public record PolicyRecord(
     return author.isEmpty() && changes.isEmpty() && origin == null;
   }
 
-  /** Returns this record as releases before 0.5 read it. */
-  public PolicyRecord withoutOrigin() {
-    return new PolicyRecord(version, id, author, stampMillis, changes);
-  }
-
   /** Returns whether this record only marks a recovery. See {@link EpochStatement}. */
   public boolean beginsEpoch() {
     return version % EpochStatement.VERSIONS == 0 && changes.isEmpty();

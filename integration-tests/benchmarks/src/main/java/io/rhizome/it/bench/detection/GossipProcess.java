@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.detection;
 
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
@@ -9,7 +8,6 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.NoStreamTransport;
-import io.rhizome.gossip.transport.PacketSeal;
 import io.rhizome.simulator.SimAuthority;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -68,7 +66,6 @@ final class GossipProcess {
                 id(number),
                 self,
                 GossipConfig.defaults(),
-                Bytes.of(new byte[PacketSeal.KEY_BYTES]),
                 new SimAuthority(id(number)),
                 Integer.parseInt(args[3]),
                 new NodeState(self, self, "", labels, List.of()),

@@ -158,8 +158,7 @@ public final class Thief {
     if (truth instanceof FindVotersResponse answer) {
       world.reached("a dishonest member lies about the members");
       return answer.toBuilder()
-          .setAdmissions(
-              ByteString.copyFrom(AdmissionExchange.encode(withForgery(node, policy), true)))
+          .setAdmissions(ByteString.copyFrom(AdmissionExchange.encode(withForgery(node, policy))))
           .build();
     }
     ByteString part = (ByteString) truth;

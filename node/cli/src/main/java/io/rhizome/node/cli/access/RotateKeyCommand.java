@@ -18,8 +18,7 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome mesh rotate-key}: rotates the mesh key. */
 @Command(
     name = "rotate-key",
-    description =
-        "Rotate the mesh key, which protects the ids of responses and the gossip of nodes before 0.5.")
+    description = "Rotate the mesh key, which protects the ids of responses.")
 public final class RotateKeyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

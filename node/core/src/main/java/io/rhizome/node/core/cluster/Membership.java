@@ -27,9 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gossip membership, restricted to admitted nodes. Labels from a node's enrollment override the
- * labels that it advertises, and models beyond a peer's rights are left out. At a leaf, it includes
- * the {@link FarMembers} that were fetched. Empty until gossip starts. Thread-safe.
+ * The gossip membership, restricted to admitted nodes whose release works beside this one. Labels
+ * from a node's enrollment override the labels that it advertises, and models beyond a peer's
+ * rights are left out. At a leaf, it includes the {@link FarMembers} that were fetched. Empty until
+ * gossip starts. Thread-safe.
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView emptyView;
@@ -49,6 +50,16 @@ public final class Membership implements Supplier<MembershipView> {
   private MembershipView gossiped() {
     GossipLoop running = gossip;
     return running == null ? emptyView : running.view();
+  }
+
+  /** The running members that are left out because of their release. They get no calls or work. */
+  public List<Member> outdated() {
+    Enrollments now = enrolled.current();
+    return gossiped().members().values().stream()
+        .filter(
+            member -> member.isOutdated() && member.status().usable() && now.isNode(member.id()))
+        .map(member -> labelled(member, now.labels(member.id())))
+        .toList();
   }
 
   public FarMembers far() {
@@ -128,7 +139,7 @@ public final class Membership implements Supplier<MembershipView> {
         .members()
         .forEach(
             (id, member) -> {
-              if (now.isNode(id)) {
+              if (now.isNode(id) && !member.isOutdated()) {
                 Member known = labelled(member, now.labels(id));
                 Roster.Entry limited = id.equals(gossiped.self()) ? null : now.limited(id);
                 members.put(id, limited == null ? known : withinRights(known, limited.rights()));

@@ -160,7 +160,7 @@ public final class PortCertificates {
         ownSource.renewers().forEach(id -> described.addCertificateRenewers(id.toString()));
       }
     }
-    return described.setCertificateDue(isDue(described)).setTakesConstrainedAuthority(true).build();
+    return described.setCertificateDue(isDue(described)).build();
   }
 
   /** An operator's own certificate is never due, because the mesh's CA cannot renew it. */

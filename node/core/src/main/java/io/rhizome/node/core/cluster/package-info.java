@@ -7,7 +7,7 @@
  * {@code identity}, {@code discovery}, {@code engines} and {@code resources}, and on the modules
  * {@code gossip} and {@code node/policy}.
  *
- * <p>A node that learns of its revocation: {@code MeshKeySeeker} -> {@code RevocationNotice} ->
+ * <p>A node that learns of its revocation: {@code RevocationClient} -> {@code RevocationNotice} ->
  * {@code Node} -> {@code stopWork} of each {@code Feature}.
  */
 @NullMarked

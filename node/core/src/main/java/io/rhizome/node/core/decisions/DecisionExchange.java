@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.mesh.v1.DecisionComparison;
 import io.rhizome.mesh.v1.DecisionEntry;
 import io.rhizome.mesh.v1.ExchangeDecisionsRequest;
@@ -332,7 +333,7 @@ public final class DecisionExchange {
   private Set<NodeId> choose(Function<ExchangePartners, Set<NodeId>> choice) {
     List<Member> able =
         view.members().values().stream()
-            .filter(member -> member.release().keepsDecisions())
+            .filter(member -> !PreviousMembers.lacksDecisions(member))
             .toList();
     List<Member> near = able.stream().filter(member -> isAtOwnSite(member.id())).toList();
     Set<NodeId> peers = new TreeSet<>();

@@ -34,11 +34,6 @@ public final class Signing implements RecordAuthority, Signers {
   }
 
   @Override
-  public boolean isProtected() {
-    return enrolled.isProtected();
-  }
-
-  @Override
   public byte @Nullable [] sharedSecret(NodeId other) {
     return enrolled.publicKey(other).flatMap(self::sharedSecret).orElse(null);
   }

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
@@ -59,7 +60,12 @@ public final class NameHolders {
     for (Member member : members.members().values()) {
       if (!member.id().equals(members.self())) {
         for (Residency held : member.state().models()) {
-          add(all, member.id(), held, member.status().usable(), member.release().keepsDecisions());
+          add(
+              all,
+              member.id(),
+              held,
+              member.status().usable(),
+              !PreviousMembers.lacksDecisions(member));
         }
       }
     }

@@ -14,7 +14,6 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.Residency;
@@ -206,7 +205,7 @@ class EngineWeightsTest {
   @Test
   void leavesChatsToTheWeightsThatOnlyRelease06Has() throws Exception {
     Node old = new Node("old");
-    old.release = PeerRelease.SINCE_0_6;
+    old.protocol = Member.OLDEST_PROTOCOL;
     Engine first = old.attach(new Engine('1', ACROSS));
     Node upgraded = new Node("upgraded");
     upgraded.attach(new Engine('2', ACROSS));
@@ -328,7 +327,7 @@ class EngineWeightsTest {
     for (int round = 0; round < 3; round++) {
       for (Node node : nodes) {
         for (Node other : nodes) {
-          if (node.release.keepsDecisions() && other.release.keepsDecisions()) {
+          if (node.protocol == Member.PROTOCOL && other.protocol == Member.PROTOCOL) {
             other.decisions.register().all().forEach(node.decisions.register()::merge);
           }
         }
@@ -390,7 +389,7 @@ class EngineWeightsTest {
     Decisions decisions;
     EngineRegistry engines;
     volatile List<Residency> advertised = List.of();
-    volatile PeerRelease release = PeerRelease.SINCE_0_7;
+    volatile int protocol = Member.PROTOCOL;
 
     Node(String name) throws IOException {
       this.name = name;
@@ -445,7 +444,7 @@ class EngineWeightsTest {
                 Reachability.DIRECT,
                 null,
                 Relaying.NONE,
-                node.release));
+                node.protocol));
       }
       return new MembershipView(id, gossipVersion.get(), members);
     }

@@ -20,7 +20,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +35,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
 
   private final Models models;
   private final VectorsFeature vectors;
-  private final BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings;
+  private final UnaryOperator<PushModelResponse> addWarnings;
   private final ServerCallStreamObserver<PushModelResponse> observer;
   private final List<BlobWriter> staged = new ArrayList<>();
   private @Nullable SignedManifest manifest;
@@ -45,7 +45,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
   ModelUploadStream(
       Models models,
       VectorsFeature vectors,
-      BiFunction<PushModelResponse, Manifest, PushModelResponse> addWarnings,
+      UnaryOperator<PushModelResponse> addWarnings,
       ServerCallStreamObserver<PushModelResponse> observer) {
     this.addWarnings = addWarnings;
     this.models = models;
@@ -133,8 +133,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
         vectors.importModel(pushed, staged, replaceVectors),
         done -> {
           observer.onNext(
-              addWarnings.apply(
-                  accepted.toBuilder().addAllWarnings(deletions()).build(), pushed.manifest()));
+              addWarnings.apply(accepted.toBuilder().addAllWarnings(deletions()).build()));
           observer.onCompleted();
         },
         this::fail);

@@ -53,9 +53,7 @@ final class SiteMessages {
             .setPhase(toMessage(part.phase()))
             .setRevision(part.revision())
             .setSummary(part.summary())
-            .setWallMillis(wallMillis)
-            // Release 0.5 refuses a time to finish by if a peer omits this.
-            .setKnowsFinishBy(true);
+            .setWallMillis(wallMillis);
     part.group()
         .ifPresent(
             group ->

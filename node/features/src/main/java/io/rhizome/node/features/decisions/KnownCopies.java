@@ -3,6 +3,7 @@ package io.rhizome.node.features.decisions;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.node.core.decisions.Copies;
 import io.rhizome.node.core.decisions.Copies.Copy;
 import io.rhizome.node.core.engines.EngineResidency;
@@ -66,9 +67,7 @@ final class KnownCopies implements Supplier<Map<String, Copies>> {
         if (last.presence().isPresent()) {
           boolean silent =
               !node.members().far().isUnfollowed(last.id())
-                  && view.member(last.id())
-                      .filter(member -> !member.release().keepsDecisions())
-                      .isPresent();
+                  && view.member(last.id()).filter(PreviousMembers::lacksDecisions).isPresent();
           all.add(new Holder(last.state().models(), where, true, paused, silent));
         }
         all.add(new Holder(last.modelsAway(), where, false, paused, false));

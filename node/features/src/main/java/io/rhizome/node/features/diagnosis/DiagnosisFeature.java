@@ -122,7 +122,7 @@ public final class DiagnosisFeature implements Feature {
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
     problems.addAll(CloneWatch.problems(node.membership().get()));
-    problems.addAll(OutdatedNodes.problems(node.membership().get()));
+    problems.addAll(OutdatedNodes.problems(node.membership().outdated()));
     problems.addAll(limits.problems(node.policy().image()));
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.diagnosis;
 
-import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Member;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.mesh.paths.PeerPaths;
@@ -14,19 +14,17 @@ final class OutdatedNodes {
 
   private OutdatedNodes() {}
 
-  static List<Problem> problems(MembershipView view) {
-    return view.members().values().stream()
-        .filter(member -> member.status().usable() && !member.release().isSupported())
-        .limit(MAX_REPORTED)
-        .map(member -> problem(PeerPaths.nameOf(view, member.id()), PeerPaths.siteOf(member)))
-        .toList();
+  static List<Problem> problems(List<Member> outdated) {
+    return outdated.stream().limit(MAX_REPORTED).map(OutdatedNodes::problem).toList();
   }
 
-  private static Problem problem(String name, String site) {
+  private static Problem problem(Member member) {
+    String name = member.state().labels().getOrDefault("name", member.id().shortName());
     return ProblemKind.NODE_OUTDATED.of(
         name,
-        site,
-        "node " + name + " runs release 0.4 or older, which cannot work beside this release",
-        "stop it and upgrade it; upgrade a mesh of such nodes through release 0.5, or with all nodes stopped");
+        PeerPaths.siteOf(member),
+        "node %s runs a release that is too old to work beside this one, so it counts as absent"
+            .formatted(name),
+        "stop it, install this release on its machine, and start it again");
   }
 }

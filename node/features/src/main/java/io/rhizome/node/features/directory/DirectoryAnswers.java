@@ -13,6 +13,7 @@ import io.rhizome.mesh.v1.MeetingPoints;
 import io.rhizome.node.core.members.FarMembers.Question;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.ServingRights;
 import io.rhizome.scheduler.ServingRights.Fixed;
@@ -176,18 +177,14 @@ final class DirectoryAnswers {
 
   private static FarMember describe(MembershipView view, Sighting member, List<Residency> models) {
     FarMember.Builder described =
-        FarMember.newBuilder()
+        PreviousMessages.farMember()
             .setInfo(
                 SightingMessages.toMessage(member).toBuilder()
                     .clearModels()
                     .addAllModels(models.stream().map(SightingMessages::toMessage).toList()));
     Relaying relaying = view.member(member.id()).map(Member::relaying).orElse(Relaying.NONE);
     relaying.relays().forEach(relay -> described.addRelays(ByteString.copyFrom(relay.bytes())));
-    // The field stands for release 0.5 or later.
-    return described
-        .setRanksDuties(
-            view.member(member.id()).filter(known -> known.release().isSupported()).isPresent())
-        .build();
+    return described.build();
   }
 
   /**

@@ -5,7 +5,6 @@ import io.grpc.MethodDescriptor;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.PeerRelease;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.mesh.v1.DirectoryServiceGrpc;
@@ -201,7 +200,10 @@ final class DirectoryClient implements FarMembers.Directory {
     return answer;
   }
 
-  /** Decodes a member; throws {@link IllegalArgumentException} if a field is malformed. */
+  /**
+   * Decodes a member, whose protocol the directory does not tell. Throws {@link
+   * IllegalArgumentException} if a field is malformed.
+   */
   static Member read(FarMember message) {
     Sighting seen = SightingMessages.fromMessage(message.getInfo());
     Member.Status status =
@@ -221,6 +223,6 @@ final class DirectoryClient implements FarMembers.Directory {
         null,
         new Relaying(
             message.getRelaysList().stream().map(relay -> NodeId.of(relay.toByteArray())).toList()),
-        message.getRanksDuties() ? PeerRelease.SINCE_0_5 : PeerRelease.BEFORE_0_5);
+        Member.OLDEST_PROTOCOL);
   }
 }

@@ -55,9 +55,7 @@ final class PlacementMessages {
         .setFreeSlots(has.freeSlots())
         .addAllEngines(has.engines())
         .setWatts(has.watts())
-        .setWattsPerCopy(has.wattsPerCopy())
-        // An owner of release 0.5 gives no standby to a node that omits this.
-        .setKeepsStandbys(true);
+        .setWattsPerCopy(has.wattsPerCopy());
     for (Replica replica : report.replicas()) {
       String failure = replica.failure();
       message

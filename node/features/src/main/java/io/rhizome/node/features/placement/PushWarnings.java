@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.placement;
 
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.core.decisions.NameVersions;
-import io.rhizome.node.executor.tables.TableSchema;
-import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.PlacementRule;
-import io.rhizome.store.Manifest;
-import io.rhizome.store.TaskSpec;
 import io.rhizome.v1.PushModelResponse;
-import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -34,7 +27,7 @@ public final class PushWarnings {
   }
 
   /** Returns the answer to an accepted push with its warnings. */
-  public PushModelResponse addTo(PushModelResponse pushed, Manifest manifest) {
+  public PushModelResponse addTo(PushModelResponse pushed) {
     String model = pushed.getName();
     PushModelResponse.Builder answer = pushed.toBuilder();
     MembershipView members = membership.get();
@@ -52,7 +45,6 @@ public final class PushWarnings {
           "the Placement of %s does not select this node, so this copy does not count; keep it as a source for downloads, or free its room with `rhizome model unpin %s`"
               .formatted(model, model));
     }
-    ofOlderNodes(manifest, members.members().values()).ifPresent(answer::addWarnings);
     Holders held = holders.apply(model);
     if (rule.isEmpty()
         && policy.isKnown()
@@ -62,30 +54,6 @@ public final class PushWarnings {
     }
     whyUnused(pushed, rule.orElse(null)).ifPresent(answer::addSingleCopyWarnings);
     return answer.build();
-  }
-
-  /** Any member may become a holder, so all count. */
-  static Optional<String> ofOlderNodes(Manifest model, Collection<Member> members) {
-    TaskSpec task = model.task();
-    boolean embedsImages =
-        task != null && task.name().equals(TaskType.IMAGE_FEATURE_EXTRACTION.id());
-    List<String> older =
-        members.stream()
-            .filter(member -> member.status().usable() && !member.release().runsNewConversions())
-            .map(member -> member.state().labels().getOrDefault("name", member.id().shortName()))
-            .sorted()
-            .toList();
-    if (older.isEmpty() || !(embedsImages || TableSchema.isIn(model))) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "a holder of release 0.5 %s; upgrade the nodes that may still run it: %s%s"
-            .formatted(
-                embedsImages
-                    ? "cannot load this model"
-                    : "refuses FP32 for this model, and answers rows that its original refuses",
-                older.get(0),
-                older.size() > 1 ? " and " + (older.size() - 1) + " more" : ""));
   }
 
   /** The reason why requests that name no version do not reach the pushed one. */

@@ -30,6 +30,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
@@ -365,13 +366,12 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
       PolicyStatusRequest request, StreamObserver<PolicyStatusResponse> observer) {
     PolicyStatus status = store.status();
     PolicyStatusResponse.Builder answer =
-        PolicyStatusResponse.newBuilder()
+        PreviousMessages.policyStatusResponse()
             .setRole(status.role().name())
             .setLeader(status.leader().map(NodeId::toString).orElse(""))
             .setTerm(status.term())
             .setVersion(status.version())
             .setProtected(store.snapshot().isProtected())
-            .setTakesHandovers(true)
             .setMesh(mesh);
     if (store.snapshot().lacksFarNodes()) {
       answer.setSkippedVersions(store.image().countTrailingBlanks());

@@ -1,26 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import java.util.Optional;
 
-/** Names the command that protects an older mesh, once all its members can verify policy. */
+/** Names the command that protects an older mesh. */
 public final class ProtectionAdvice {
 
   private ProtectionAdvice() {}
 
   /** Only the leader gives the advice, so that the mesh has it once. */
-  public static Optional<Problem> of(PolicyStore policy, MembershipView members) {
+  public static Optional<Problem> of(PolicyStore policy) {
     boolean due =
         policy.snapshot().version() > 0
             && !policy.snapshot().isProtected()
-            && policy.status().role() == PolicyStatus.Role.LEADER
-            && members.members().values().stream()
-                .allMatch(member -> member.release().verifiesPolicy());
+            && policy.status().role() == PolicyStatus.Role.LEADER;
     return due
         ? Optional.of(
             ProblemKind.POLICY_UNPROTECTED.of(

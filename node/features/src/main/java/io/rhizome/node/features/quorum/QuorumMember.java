@@ -271,23 +271,6 @@ public final class QuorumMember implements AutoCloseable {
     }
   }
 
-  /**
-   * Counts those of the entitled nodes that are among the voters or may get a vote. Thread-safe.
-   */
-  public int countPossibleVoters(Collection<NodeId> entitled, Collection<NodeId> voters) {
-    return VoterPlanner.countPossibleVoters(entitled, voters, membersThatMustVerify());
-  }
-
-  private List<Member> membersThatMustVerify() {
-    // Origins exist from the first endorsement on, and release 0.4 cannot read them.
-    boolean signed = store().snapshot().isProtected() || !store().image().origins().isEmpty();
-    return signed
-        ? ports.membership().get().members().values().stream()
-            .filter(member -> member.status().usable())
-            .toList()
-        : List.of();
-  }
-
   /** Reports that this node is a voter without a log, and that no other has given it a new one. */
   public Optional<Problem> lostLog(Supplier<String> name) {
     return ticksWithoutLog.get() < LOST_LOG_TICKS
@@ -321,7 +304,6 @@ public final class QuorumMember implements AutoCloseable {
             && Optional.ofNullable(stores.voter()).map(VotingPolicyStore::beganAfresh).orElse(true);
     ticksWithoutLog.updateAndGet(ticks -> lacksLog ? ticks + 1 : 0);
     planner.observe(usable.keySet(), status.voters());
-    planner.requireVerification(membersThatMustVerify());
     planner.setSuspected(
         usable.values().stream()
             .filter(member -> member.status() == Member.Status.SUSPECT)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.NodeRights.Vote;
@@ -22,7 +21,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +52,6 @@ final class VoterPlanner {
   private volatile @Nullable NodeId surplus;
   private Set<NodeId> lastVoters = Set.of();
   private Set<NodeId> leaving = Set.of();
-  private Set<NodeId> outdated = Set.of();
   private Set<NodeId> suspected = Set.of();
   private @Nullable Move move;
   private long changedAtNanos;
@@ -120,34 +117,6 @@ final class VoterPlanner {
     leaving = Set.copyOf(nodes);
   }
 
-  /**
-   * Notes the usable members of a protected mesh. Those of release 0.4 or earlier cannot verify
-   * policy, so they hand over their votes, and get none.
-   */
-  void requireVerification(Collection<Member> usable) {
-    outdated = outdatedAmong(usable);
-  }
-
-  private static Set<NodeId> outdatedAmong(Collection<Member> usable) {
-    return usable.stream()
-        .filter(member -> !member.release().verifiesPolicy())
-        .map(Member::id)
-        .collect(Collectors.toUnmodifiableSet());
-  }
-
-  /**
-   * Counts the nodes that vote or may get a vote. An absent node counts, whatever its release was.
-   *
-   * @param entitled the nodes with the right to vote
-   * @param mustVerify as for {@link #requireVerification}
-   */
-  static int countPossibleVoters(
-      Collection<NodeId> entitled, Collection<NodeId> voters, Collection<Member> mustVerify) {
-    Set<NodeId> outdated = outdatedAmong(mustVerify);
-    return (int)
-        entitled.stream().filter(id -> voters.contains(id) || !outdated.contains(id)).count();
-  }
-
   private void since(SortedMap<NodeId, Long> since, Set<NodeId> these) {
     long now = nanoTime.getAsLong();
     since.keySet().retainAll(these);
@@ -172,7 +141,7 @@ final class VoterPlanner {
   }
 
   private boolean mayGetVote(NodeId id) {
-    return vote(id) == Vote.YES && !outdated.contains(id);
+    return vote(id) == Vote.YES;
   }
 
   private Vote vote(NodeId id) {

@@ -104,10 +104,7 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
     return call(
         peer,
         ModelServiceGrpc.getGetChunkIndexMethod(),
-        GetChunkIndexRequest.newBuilder()
-            .setFile(SwarmMessages.encode(file.digest()))
-            .setWithPrefixes(true)
-            .build(),
+        GetChunkIndexRequest.newBuilder().setFile(SwarmMessages.encode(file.digest())).build(),
         reporting(onBytes)
             .withMaxInboundMessageSize(ChunkIndex.maxEncodedBytes(file.bytes()) + FRAMING_BYTES),
         response -> ChunkIndex.parse(response.getIndex().toByteArray(), file.bytes()));

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -100,8 +100,8 @@ final class MeshSurvey {
     Map<NodeId, SortedSet<String>> duties = relayDuties(present);
     SortedMap<NodeId, Sighting> seen = node.members().sightings().current();
     SortedMap<NodeId, Described> hosts = new TreeMap<>();
-    BiConsumer<KnownMember, Boolean> add =
-        (member, canUpgrade) -> {
+    Consumer<KnownMember> add =
+        member -> {
           UpgradeLabel label = UpgradeLabel.read(member.labels().get(UpgradeLabel.NAME), attempt);
           SortedSet<String> own = duties.computeIfAbsent(member.id(), id -> new TreeSet<>());
           Sighting last = seen.get(member.id());
@@ -116,11 +116,9 @@ final class MeshSurvey {
                       member.site(),
                       member.present(),
                       voters.contains(member.id()),
-                      canUpgrade ? label.stage() : Stage.EXCLUDED,
+                      label.stage(),
                       own),
-                  canUpgrade
-                      ? label.cause().text
-                      : "it runs release 0.4 or older; install the package by hand"));
+                  label.cause().text));
         };
     for (Member member : present) {
       SortedMap<String, String> labels = new TreeMap<>(member.state().labels());
@@ -129,13 +127,9 @@ final class MeshSurvey {
         labels.compute(
             UpgradeLabel.NAME, (name, old) -> node.advertisement().state().labels().get(name));
       }
-      add.accept(
-          new KnownMember(member.id(), true, 0, labels, member.state().models()),
-          member.release().isSupported() || labels.containsKey(UpgradeLabel.NAME));
+      add.accept(new KnownMember(member.id(), true, 0, labels, member.state().models()));
     }
-    node.members().all().stream()
-        .filter(member -> !hosts.containsKey(member.id()))
-        .forEach(member -> add.accept(member, true));
+    node.members().all().stream().filter(member -> !hosts.containsKey(member.id())).forEach(add);
     return List.copyOf(hosts.values());
   }
 

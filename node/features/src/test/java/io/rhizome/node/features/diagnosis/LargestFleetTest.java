@@ -75,7 +75,7 @@ final class LargestFleetTest {
     assertThat(problems()).containsExactly("policy-resources", "policy-bytes");
     assertThat(PolicyCodec.encode(full).length).isLessThan(PolicyLimits.MAX_IMAGE_BYTES / 2);
     // A node that joins, or looks for the voters, takes a message of this limit.
-    assertThat(AdmissionExchange.encode(full, true).length)
+    assertThat(AdmissionExchange.encode(full).length)
         .isLessThan(PolicyLimits.MAX_ORIGINS_BYTES / 2);
 
     for (ResourceKey token : full.snapshot().list(EnrollmentKind.TOKEN.text()).keySet()) {

@@ -3,13 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PeerRelease;
-import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.Relaying;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.keys.Identity;
@@ -235,42 +229,5 @@ final class VoterPlannerTest {
     assertThat(planner.nextStep(first(1), 3)).isEmpty();
     pass(10, first(3), first(1));
     assertThat(planner.nextStep(first(1), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(2)));
-  }
-
-  private Member member(int index, boolean isRecent) {
-    Endpoint at = new Endpoint("127.0.0.1", 1);
-    NodeState state = new NodeState(at, at, "", new TreeMap<>(), List.of());
-    return new Member(
-        nodes.get(index),
-        Member.Status.ALIVE,
-        1,
-        state,
-        0,
-        Reachability.DIRECT,
-        null,
-        new Relaying(List.of()),
-        isRecent ? PeerRelease.SINCE_0_5 : PeerRelease.BEFORE_0_5);
-  }
-
-  @Test
-  void inAProtectedMeshANodeThatCannotVerifyGetsNoVoteUntilItIsUpgraded() {
-    planner.requireVerification(List.of(member(0, true), member(1, true), member(2, false)));
-    pass(10, first(3), first(1));
-    assertThat(planner.nextStep(first(1), 3)).isEmpty();
-    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Retire(nodes.get(2)));
-
-    planner.requireVerification(List.of(member(0, true), member(1, true), member(2, true)));
-    pass(10, first(3), first(2));
-    assertThat(planner.nextStep(first(2), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(2)));
-  }
-
-  @Test
-  void aNodeThatCannotVerifyIsAPossibleVoterOnlyWhileItVotesOrIsAway() {
-    List<Member> usable = List.of(member(0, true), member(1, true), member(2, false));
-
-    assertThat(VoterPlanner.countPossibleVoters(first(3), first(2), usable)).isEqualTo(2);
-    assertThat(VoterPlanner.countPossibleVoters(first(3), first(3), usable)).isEqualTo(3);
-    assertThat(VoterPlanner.countPossibleVoters(first(3), first(2), usable.subList(0, 2)))
-        .isEqualTo(3);
   }
 }

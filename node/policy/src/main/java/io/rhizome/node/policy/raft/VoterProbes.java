@@ -42,9 +42,6 @@ final class VoterProbes {
   /** Shorter than the silence after which a connection sends pings of its own. */
   private static final long REST_NANOS = 8_000_000_000L;
 
-  /** Ends each answer. A leader of release 0.5 slows its heartbeats only if it finds this byte. */
-  private static final byte TAKES_SLOW_HEARTBEATS = 1;
-
   private static final int MAX_VOTERS = 64;
   private static final long CALL_NANOS = 500_000_000L;
   private static final long MEASURED_NANOS = 5_000_000_000L;
@@ -207,9 +204,9 @@ final class VoterProbes {
 
   /** The answer to {@link #SUBJECT}. */
   static byte[] encode(Collection<NodeId> voters) {
-    ByteBuffer out = ByteBuffer.allocate(voters.size() * NodeId.BYTES + 1);
+    ByteBuffer out = ByteBuffer.allocate(voters.size() * NodeId.BYTES);
     voters.forEach(node -> out.put(node.bytes()));
-    return out.put(TAKES_SLOW_HEARTBEATS).array();
+    return out.array();
   }
 
   private static SortedSet<NodeId> decode(byte[] answer) {

@@ -11,7 +11,6 @@ import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinChallengeRequest;
-import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinResponse;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
@@ -32,6 +31,7 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import java.io.IOException;
 import java.net.NoRouteToHostException;
 import java.time.Duration;
@@ -218,12 +218,10 @@ public final class JoinClient {
           JoinServiceGrpc.newBlockingStub(channel)
               .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
               .join(
-                  JoinRequest.newBuilder()
+                  PreviousMessages.joinRequest()
                       .setStatement(ByteString.copyFrom(statement))
                       .setSignature(ByteString.copyFrom(key.sign(statement)))
                       .setTokenId(key.id())
-                      .setTakesOrigins(true)
-                      .setTakesNoFarNodes(true)
                       .build());
       requireSigned(response);
       return new Joined(addresses.get(winner), response);

@@ -6,7 +6,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FindVotersRequest;
 import io.rhizome.mesh.v1.FindVotersResponse;
@@ -26,10 +25,10 @@ import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
 import io.rhizome.node.core.resources.PolicyErrors;
-import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.protocol.Reasons;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import java.security.PublicKey;
 import java.util.Optional;
 import java.util.Set;
@@ -37,8 +36,8 @@ import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
- * Admits new nodes and gives the mesh key and the voters to admitted ones. Callers are identified
- * by TLS, never by message fields. Does not block.
+ * Admits new nodes, names the voters to admitted ones, and tells revoked ones why. Callers are
+ * identified by TLS, never by message fields. Does not block.
  */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final JoinHandler handler;
@@ -95,9 +94,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             .join(joiner, request)
             .thenCompose(
                 joined ->
-                    voters
-                        .admissions()
-                        .encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded()), request))
+                    voters.admissions().encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded())))
             .whenComplete(
                 (admissions, failure) -> {
                   if (failure != null) {
@@ -123,10 +120,9 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
 
   private JoinResponse joinResponse(byte[] admissions) {
     JoinResponse.Builder joinResponse =
-        JoinResponse.newBuilder()
+        PreviousMessages.joinResponse()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
-            .setProxiedNeedKeys(true)
             .setAllowsUpgrades(allowsUpgrades)
             .setAdmissions(ByteString.copyFrom(admissions));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
@@ -137,25 +133,15 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   public void getMeshKey(GetMeshKeyRequest request, StreamObserver<GetMeshKeyResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
     Enrollments now = enrolled.current();
-    Optional<Bytes> key = now.meshKey();
     Optional<String> revocation = now.revocation(caller);
     if (revocation.isPresent()) {
-      observer.onError(MeshKeySeeker.revoked(revocation.get()));
-      return;
-    }
-    if (!now.isNode(caller) || key.isEmpty()) {
+      observer.onError(RevocationClient.revoked(revocation.get()));
+    } else if (now.isNode(caller)) {
+      observer.onNext(PreviousMessages.meshKeyResponse());
+      observer.onCompleted();
+    } else {
       observer.onError(EnrolledPeerInterceptor.refusal(caller).asRuntimeException());
-      return;
     }
-    // A recovery may have undone a rotation. Its key then outranks the newer one of the lost
-    // voters.
-    long epochStart = now.policy().version() / EpochStatement.VERSIONS * EpochStatement.VERSIONS;
-    observer.onNext(
-        GetMeshKeyResponse.newBuilder()
-            .setVersion(Math.max(now.meshKeyVersion(), epochStart))
-            .setKey(ByteString.copyFrom(key.get().toArray()))
-            .build());
-    observer.onCompleted();
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
@@ -48,8 +49,8 @@ import org.slf4j.LoggerFactory;
  * voters that warrants lead to, and takes the admissions from one of them, so that it can talk to
  * them all.
  *
- * <p>Voters that return after a recovery confirm each other's outdated policy, and may lack the
- * mesh key for gossip. So a leader also exchanges epochs with the addresses of absent members.
+ * <p>Voters that return after a recovery confirm each other's outdated policy, and may not know the
+ * present members. So a leader also exchanges epochs with the addresses of absent members.
  *
  * <p>Thread-safe; does not block.
  */
@@ -237,10 +238,8 @@ public final class VoterSearch {
   }
 
   private FindVotersRequest request(boolean withAdmissions) {
-    return FindVotersRequest.newBuilder()
+    return PreviousMessages.findVotersRequest()
         .setEpoch(epoch())
-        .setTakesOrigins(true)
-        .setTakesNoFarNodes(true)
         .setAdmissionsAfter(withAdmissions ? Math.max(1, enrolled.current().policy().version()) : 0)
         .build();
   }
@@ -273,7 +272,7 @@ public final class VoterSearch {
                 ports.blocking())
             .exceptionally(
                 failure -> {
-                  // The node is away or of an earlier release, or its answer is malformed.
+                  // The node is away, or its answer is malformed.
                   log.debug("a node named no voters: {}", failure.getMessage());
                   return null;
                 });
@@ -409,7 +408,7 @@ public final class VoterSearch {
     }
     Enrollments now = enrolled.current();
     if (request.getAdmissionsAfter() > 0 && now.policy().version() > request.getAdmissionsAfter()) {
-      answer.setAdmissions(ByteString.copyFrom(admissions.encode(caller, request)));
+      answer.setAdmissions(ByteString.copyFrom(admissions.encode(caller)));
     }
     return answer.build();
   }

@@ -5,8 +5,6 @@ import static io.rhizome.node.core.identity.origins.OriginSignatures.denied;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.FindVotersRequest;
-import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinResponse;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
@@ -42,23 +40,19 @@ public record AdmissionExchange(
   /**
    * Encodes this node's members for a peer; empty if it lacks far nodes, which the peer may need.
    */
-  public byte[] encode(NodeId peer, FindVotersRequest request) {
+  public byte[] encode(NodeId peer) {
     Enrollments known = enrolled.current();
     if (known.policy().lacksFarNodes() || store.snapshot().lacksFarNodes()) {
       return new byte[0];
     }
-    return known.isProtected() && request.getTakesOrigins()
-        ? encode(formFor(peer, request.getTakesNoFarNodes()), true)
-        : EnrollmentFile.encode(known);
+    return known.isProtected() ? encode(formFor(peer)) : EnrollmentFile.encode(known);
   }
 
   /** Encodes the members for a node that has just joined. A leaf may have to fetch them. */
-  public CompletionStage<byte[]> encodeForJoiner(NodeId joiner, JoinRequest request) {
-    PolicyImage own = formFor(joiner, request.getTakesNoFarNodes());
-    boolean suffices =
-        !store.snapshot().lacksFarNodes() || (request.getTakesNoFarNodes() && isAtSameSite(joiner));
-    return (suffices ? CompletableFuture.completedFuture(own) : store.whole())
-        .thenApply(policy -> encode(policy, request.getTakesOrigins()));
+  public CompletionStage<byte[]> encodeForJoiner(NodeId joiner) {
+    return !store.snapshot().lacksFarNodes() || isAtSameSite(joiner)
+        ? CompletableFuture.completedFuture(encode(formFor(joiner)))
+        : store.whole().thenApply(AdmissionExchange::encode);
   }
 
   private boolean isAtSameSite(NodeId joiner) {
@@ -67,18 +61,13 @@ public record AdmissionExchange(
         && Objects.equals(held.labels(joiner).get("site"), held.labels(self).get("site"));
   }
 
-  private PolicyImage formFor(NodeId peer, boolean takesNoFarNodes) {
-    return Optional.of(peer)
-        .filter(any -> takesNoFarNodes)
-        .flatMap(excerpts)
-        .map(index -> index.excerptFor(peer))
-        .orElseGet(store::image);
+  private PolicyImage formFor(NodeId peer) {
+    return excerpts.apply(peer).map(index -> index.excerptFor(peer)).orElseGet(store::image);
   }
 
   /** Encodes the members of a policy for a peer. */
-  public static byte[] encode(PolicyImage policy, boolean takesOrigins) {
-    PolicyImage admissions = MeshVerifier.admissionsOf(policy);
-    return PolicyCodec.encode(takesOrigins ? admissions : admissions.withoutOrigins());
+  public static byte[] encode(PolicyImage policy) {
+    return PolicyCodec.encode(MeshVerifier.admissionsOf(policy));
   }
 
   /** Adopts the members that a voter has sent, if they are newer and pass verification. */

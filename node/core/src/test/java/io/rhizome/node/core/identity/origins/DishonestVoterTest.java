@@ -197,7 +197,7 @@ class DishonestVoterTest {
     assertRefused(
         held, new PolicyImage(next.snapshot(), List.of(padding, lie), next.origins()), "has a gap");
     assertRefused(
-        held.withoutOrigins(),
+        withoutOrigins(held),
         new PolicyImage(next.snapshot(), List.of(lie), next.origins()),
         "nobody has signed its change");
   }
@@ -284,7 +284,7 @@ class DishonestVoterTest {
         PolicyImage.EMPTY,
         mesh.store.image().select(key -> !key.equals(PolicySnapshot.PROTECTION)),
         "this policy is not");
-    assertRefused(PolicyImage.EMPTY, mesh.store.image().withoutOrigins(), "nobody has signed it");
+    assertRefused(PolicyImage.EMPTY, withoutOrigins(mesh.store.image()), "nobody has signed it");
     assertRefused(PolicyImage.EMPTY, other.store.image(), "other operators");
   }
 
@@ -345,7 +345,22 @@ class DishonestVoterTest {
 
   private static JoinResponse answer(PolicyImage policy) {
     return JoinResponse.newBuilder()
-        .setAdmissions(ByteString.copyFrom(AdmissionExchange.encode(policy, true)))
+        .setAdmissions(ByteString.copyFrom(AdmissionExchange.encode(policy)))
         .build();
+  }
+
+  private static PolicyImage withoutOrigins(PolicyImage image) {
+    return new PolicyImage(
+        image.snapshot(),
+        image.records().stream()
+            .map(
+                each ->
+                    new PolicyRecord(
+                        each.version(),
+                        each.id(),
+                        each.author(),
+                        each.stampMillis(),
+                        each.changes()))
+            .toList());
   }
 }

@@ -104,10 +104,7 @@ final class FollowerCursor {
       return Optional.empty();
     }
     boolean wantsExcerpt = request.getTakesExcerpt() && atLeaf.getAsBoolean();
-    boolean mayLackFarNodes =
-        request.getTakesNoFarNodes()
-            && request.getTakesOrigins()
-            && (wantsExcerpt || form == Form.WITHOUT_FAR_NODES);
+    boolean mayLackFarNodes = wantsExcerpt || form == Form.WITHOUT_FAR_NODES;
     ExcerptIndex index = mayLackFarNodes ? indexes.apply(image).orElse(null) : null;
     Form excerpt = index != null && index.serves(node) ? Form.WITHOUT_FAR_NODES : Form.EXCERPT;
     Form wanted = wantsExcerpt ? excerpt : Form.WHOLE;
@@ -135,10 +132,7 @@ final class FollowerCursor {
     PolicyRecord record = image.recordAfter(passed).orElseThrow();
     FollowPolicyResponse.Builder next =
         encode(form == Form.EXCERPT ? new PolicyExcerpt(node).of(record) : record);
-    if (sent == image.snapshot().version()
-        && !sentDigest
-        && request.getTakesOrigins()
-        && image.snapshot().isProtected()) {
+    if (sent == image.snapshot().version() && !sentDigest && image.snapshot().isProtected()) {
       sentDigest = true;
       next.setDigest(digestOf(cut(image)));
     }
@@ -154,9 +148,7 @@ final class FollowerCursor {
   private FollowPolicyResponse.Builder encode(PolicyRecord record) {
     sent = record.version();
     passed = sent;
-    return FollowPolicyResponse.newBuilder()
-        .setRecord(
-            bytes(PolicyCodec.encode(request.getTakesOrigins() ? record : record.withoutOrigin())));
+    return FollowPolicyResponse.newBuilder().setRecord(bytes(PolicyCodec.encode(record)));
   }
 
   /**
@@ -193,14 +185,13 @@ final class FollowerCursor {
   }
 
   private PolicyImage cut(PolicyImage whole) {
-    PolicyImage image = form == Form.EXCERPT ? new PolicyExcerpt(node).of(whole) : whole;
-    return request.getTakesOrigins() ? image : image.withoutOrigins();
+    return form == Form.EXCERPT ? new PolicyExcerpt(node).of(whole) : whole;
   }
 
   /** A follower that knows of the protection would refuse the records that precede it. */
   private boolean missesProtection(PolicyImage image) {
     Resource protection = image.snapshot().resources().get(PolicySnapshot.PROTECTION);
-    return request.getTakesOrigins() && protection != null && sent < protection.version();
+    return protection != null && sent < protection.version();
   }
 
   private static ByteString digestOf(PolicyImage image) {

@@ -29,6 +29,7 @@ import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.previous.PreviousMessages;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import java.time.Duration;
@@ -92,7 +93,7 @@ public final class GrpcPolicySource implements PolicySource {
 
   @Override
   public Runnable follow(NodeId voter, long after, Listener listener) {
-    return stream(voter, FollowPolicyRequest.newBuilder().setAfter(after), listener);
+    return stream(voter, PreviousMessages.followPolicyRequest().setAfter(after), listener);
   }
 
   @Override
@@ -100,11 +101,10 @@ public final class GrpcPolicySource implements PolicySource {
       NodeId voter, long after, PolicySnapshot held, long awaited, Listener listener) {
     return stream(
         voter,
-        FollowPolicyRequest.newBuilder()
+        PreviousMessages.followPolicyRequest()
             .setAfter(after)
             .setTakesExcerpt(true)
             .setHasExcerpt(held.isExcerpt())
-            .setTakesNoFarNodes(true)
             .setLacksFarNodes(held.lacksFarNodes())
             .setMarksHash(held.hashMarks())
             .setAwaited(awaited),
@@ -122,12 +122,7 @@ public final class GrpcPolicySource implements PolicySource {
       return () -> {};
     }
     Receiver receiver = new Receiver(voter, listener);
-    FollowPolicyRequest request =
-        wanted
-            .setTakesRareHeartbeats(true)
-            .setTakesOrigins(true)
-            .setEpoch(ByteString.copyFrom(epochs.encoded()))
-            .build();
+    FollowPolicyRequest request = wanted.setEpoch(ByteString.copyFrom(epochs.encoded())).build();
     CallOptions options =
         PeerCalls.standing()
             .withExecutor(threads)

@@ -266,10 +266,8 @@ final class FarNodesFeedTest {
             ship,
             FollowPolicyRequest.newBuilder()
                 .setAfter(held.version())
-                .setTakesOrigins(true)
                 .setTakesExcerpt(true)
                 .setHasExcerpt(true)
-                .setTakesNoFarNodes(true)
                 .setLacksFarNodes(true)
                 .setMarksHash(held.hashMarks())
                 .build(),

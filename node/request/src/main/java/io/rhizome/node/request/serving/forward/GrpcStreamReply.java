@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 record GrpcStreamReply(
     ServerCall<?, StreamResponse> call, Function<@Nullable ServingError, Metadata> trailers)
     implements StreamReply {
-  /** Asks a node of release 0.5 to send {@link EngineError}s. Later nodes always do. */
-  static final Metadata.Key<String> TAKES_ERRORS =
-      Metadata.Key.of("rhizome-engine-errors", Metadata.ASCII_STRING_MARSHALLER);
 
   @Override
   public void onHead(int status, Map<String, String> headers) {

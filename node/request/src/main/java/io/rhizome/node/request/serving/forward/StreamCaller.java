@@ -41,7 +41,6 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
   }
 
   void start(Metadata headers, EngineRequest request) {
-    headers.put(GrpcStreamReply.TAKES_ERRORS, "1");
     call.start(this, headers);
     call.request(Integer.MAX_VALUE);
     call.sendMessage(

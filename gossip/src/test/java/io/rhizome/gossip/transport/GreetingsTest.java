@@ -11,7 +11,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Patience;
 import io.rhizome.gossip.swim.Fixtures;
-import io.rhizome.gossip.swim.OlderMembers;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnRecords;
@@ -29,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -37,10 +35,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a socket with the mesh key gets from node 1: as an older member, as a dishonest one, and as
- * one that has left. Node 9 has pair keys, and its pings show when node 1 has answered all before.
+ * What a socket gets from node 1: as a seed, as a greeter, and as a node that has left. The pings
+ * of node 9 show when node 1 has answered all before.
  */
-class MeshKeyHolderTest {
+class GreetingsTest {
   /** Probes, repeats and suspects nothing while a test runs. */
   private static final GossipConfig QUIET =
       new GossipConfig(
@@ -60,16 +58,12 @@ class MeshKeyHolderTest {
           64,
           GossipConfig.Lifeguard.ON);
 
-  private static final byte[] KEY = new byte[PacketSeal.KEY_BYTES];
   private static final String MESH = "test";
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final Message PING = new Message.Ping(7, id(1));
 
   private final Admissions admissions = new Admissions(1);
-  private final OlderSeal meshKey = new OlderSeal(KEY, MESH);
   private final Map<Integer, PacketSeal> seals = new HashMap<>();
-  private final List<NodeId> knocks = new CopyOnWriteArrayList<>();
-  private final HeldStreams streams = new HeldStreams();
   private DatagramSocket socket;
 
   /** The address in the records of all other nodes, where nothing is read. */
@@ -93,16 +87,14 @@ class MeshKeyHolderTest {
                 id(1),
                 at(port),
                 QUIET,
-                Bytes.of(KEY),
                 admissions,
                 1,
                 state(port),
                 List.of(),
                 new Random(1),
                 MESH,
-                streams,
+                new NoStreamTransport(),
                 event -> {}));
-    node.onKnock(knocks::add);
   }
 
   @AfterEach
@@ -112,60 +104,16 @@ class MeshKeyHolderTest {
     elsewhere.close();
   }
 
-  /**
-   * Threat model: the holder of the mesh key cannot "speak as a node that never ran release 0.4 or
-   * earlier".
-   */
-  @Test
-  void aPacketUnderTheMeshKeyDoesNothingInTheNameOfAMemberWithPairKeys() throws Exception {
-    sendAs(2, new Message.Join(alive(2, 1)));
-    drain();
-    CompletionStage<Boolean> answered =
-        node.pingByDatagram(id(2), at(elsewhere.getLocalPort()), Patience.LIMIT);
-
-    forge(
-        2, new Message.Statement(alive(3, 1)), new Message.Ack(1), new Message.Summary(List.of(0)));
-    forge(2, new Message.Ping(0x6b6e6f636b6e6f63L, id(1)));
-    forge(2, new Message.Join(alive(2, 1)), PING);
-    forge(2, new Message.Join(Fixtures.forged(olderAlive(2, 2))), PING);
-
-    assertThat(readable()).containsOnly(OlderMembers.aliveRequest(id(2)));
-    assertThat(node.view().members()).containsOnlyKeys(id(1), id(2));
-    assertThat(knocks).isEmpty();
-    assertThat(answered.toCompletableFuture()).isNotDone();
-  }
-
   /** Threat model: a node that has left cannot "read new gossip". */
   @Test
-  void theNameOfAnAbsentMemberGetsNoNews() throws Exception {
+  void aNodeThatHasLeftGetsNoPacket() throws Exception {
     sendAs(2, new Message.Join(alive(2, 1)));
     drain();
-
-    forge(
-        3,
-        PING,
-        new Message.Summary(List.of(0)),
-        new Message.Pull(id(2).prefix(), 0, 0, -1, List.of()));
-    forge(3, new Message.Join(alive(3, 1)));
-
-    assertThat(readable()).containsExactly(OlderMembers.aliveRequest(id(3)), new Message.Ack(7));
-    assertThat(node.view().members()).containsOnlyKeys(id(1), id(2));
-  }
-
-  /** Threat model: a node that has left cannot "read new gossip". */
-  @Test
-  void aNodeThatHasLeftGetsNoPacketUnderAnyKey() throws Exception {
-    sendAs(2, new Message.Join(alive(2, 1)));
-    forge(3, new Message.Join(olderAlive(3, 1)));
-    drain();
-    admissions.revoked.addAll(List.of(id(2), id(3)));
+    admissions.revoked.add(id(2));
 
     sendAs(2, PING);
-    send(seal(2).sealWithMeshKey(GossipCodec.encode(List.of(PING))));
-    forge(3, PING);
-    for (int left : List.of(2, 3)) {
-      node.knock(id(left), at(socket.getLocalPort()));
-    }
+    send(new Greetings(seal(2), new Random(1)).hold(List.of(PING)));
+    node.knock(id(2), at(socket.getLocalPort()));
 
     assertThat(drain()).isEmpty();
     assertThat(drain()).isEmpty();
@@ -173,18 +121,32 @@ class MeshKeyHolderTest {
 
   /** Threat model: a node that has left cannot "read new gossip", also at the address of a seed. */
   @Test
-  void aSeedsAddressGetsOnlyARandomIdWhateverNameItAnswersIn() throws Exception {
-    Message.Have greeting = (Message.Have) decode(meshKey.open(greet()).orElseThrow()).get(0);
-    assertThat(greeting.records()).hasSize(1);
+  void aSeedThatHasLeftGetsOnlyAGreeting() throws Exception {
+    admissions.revoked.add(id(2));
+    byte[] greeting = greet();
+    assertThat(requireNonNull(seal(2).open(0, greeting)).isGreeting()).isTrue();
 
-    forge(2, new Message.Want(greeting.records()));
-    forge(2, new Message.Statement(alive(2, 1)));
+    answerAs(2, greeting);
 
-    assertThat(readable()).containsExactly(OlderMembers.aliveRequest(id(2)));
+    assertThat(drain()).allSatisfy(packet -> assertThat(open(2, packet)).isEmpty());
+  }
+
+  /** Threat model: the holder of the mesh key cannot "speak in gossip with it". */
+  @Test
+  void aPacketWithoutAPairKeyIsNeitherReadNorAnswered() throws Exception {
+    byte[] join = GossipCodec.encode(List.of(new Message.Join(alive(2, 1)), PING));
+    byte[] packet = requireNonNull(seal(2).seal(id(1), join));
+    // Packets under the mesh key have version 1, from a sender that speaks no other.
+    packet[1] = 1;
+    packet[2] = 1;
+    send(packet);
+
+    assertThat(drain()).isEmpty();
+    assertThat(node.view().members()).containsOnlyKeys(id(1));
   }
 
   @Test
-  void aSeedWithPairKeysGetsOneJoinForItsAnswerAndNoneForAnother() throws Exception {
+  void aSeedGetsOneJoinForItsAnswerAndNoneForAnother() throws Exception {
     byte[] greeting = greet();
 
     answerAs(2, greeting);
@@ -202,79 +164,8 @@ class MeshKeyHolderTest {
 
     List<byte[]> answers = drain();
     assertThat(answers).singleElement().satisfies(one -> assertThat(one).hasSameSizeAs(greeting));
-    assertThat(meshKey.open(answers.get(0))).isEmpty();
+    assertThat(open(3, answers.get(0))).isEmpty();
     assertThat(seal(2).open(0, answers.get(0))).isNotNull();
-  }
-
-  @Test
-  void anOlderSeedGetsTheJoinOnceItsRecordShowsItsRelease() throws Exception {
-    Message.Have greeting = (Message.Have) decode(meshKey.open(greet()).orElseThrow()).get(0);
-    forge(2, new Message.Want(greeting.records()));
-    assertThat(readable()).containsExactly(OlderMembers.aliveRequest(id(2)));
-
-    forge(2, new Message.Statement(olderAlive(2, 1)));
-
-    assertThat(readable()).singleElement().isInstanceOf(Message.Join.class);
-  }
-
-  @Test
-  void aMemberIsAnsweredThroughAnUpgradeAndARollback() throws Exception {
-    forge(2, new Message.Join(olderAlive(2, 1)));
-    assertThat(readable()).hasAtLeastOneElementOfType(Message.Digest.class);
-    forge(2, PING);
-    assertThat(readable()).hasAtLeastOneElementOfType(Message.Ack.class);
-
-    answerAs(2, new byte[100]);
-    assertThat(readAs(2)).containsExactly(OlderMembers.aliveRequest(id(2)));
-    sendAs(2, PING);
-    assertThat(readAs(2)).hasAtLeastOneElementOfType(Message.Ack.class);
-    sendAs(2, new Message.Statement(alive(2, 2)));
-    forge(2, PING);
-    assertThat(readable()).containsExactly(OlderMembers.aliveRequest(id(2)));
-
-    // With its earlier disk, it must first learn that its epoch is taken.
-    forge(2, new Message.Statement(olderAlive(2, 1)));
-    assertThat(readable()).containsExactly(new Message.Statement(alive(2, 2)));
-    forge(2, new Message.Statement(olderAlive(2, 3)), PING);
-    assertThat(readable()).hasAtLeastOneElementOfType(Message.Ack.class);
-  }
-
-  /**
-   * The holder of the mesh key cannot, "in a protected mesh, speak as a node that was upgraded".
-   *
-   * <p>Threat model: the holder of the mesh key cannot "in a protected mesh, speak as a node that
-   * was upgraded, unless the receiver has missed the upgrade".
-   */
-  @Test
-  void aRecordFromBeforeAnUpgradeProvesNothingInAProtectedMesh() throws Exception {
-    admissions.protectedMesh = true;
-    sendAs(4, new Message.Statement(olderAlive(2, 1)));
-
-    forge(2, PING);
-    forge(3, new Message.Join(olderAlive(3, 1)), PING);
-    streams.deliver(id(4), meshKey.seal(id(2), GossipCodec.encode(List.of(PING))));
-    Patience.await().until(() -> node.view().member(id(2)).isPresent());
-    forge(2, PING);
-
-    assertThat(drain()).isEmpty();
-    assertThat(node.view().members()).containsOnlyKeys(id(1), id(2));
-  }
-
-  @Test
-  void anOlderMemberOfAProtectedMeshIsAnsweredOnceItHasUsedAStream() throws Exception {
-    admissions.protectedMesh = true;
-
-    streams.deliver(
-        id(2),
-        meshKey.seal(id(2), GossipCodec.encode(List.of(new Message.Join(olderAlive(2, 1))))));
-    Patience.await().until(() -> node.view().member(id(2)).isPresent());
-    forge(2, new Message.Statement(olderAlive(2, 2)));
-    forge(2, PING);
-    assertThat(readable()).hasAtLeastOneElementOfType(Message.Ack.class);
-
-    sendAs(2, new Message.Statement(alive(2, 3)));
-    forge(2, new Message.Statement(olderAlive(2, 2)), PING);
-    assertThat(drain()).isEmpty();
   }
 
   @Test
@@ -325,10 +216,6 @@ class MeshKeyHolderTest {
     return receive();
   }
 
-  private void forge(int sender, Message... packet) throws IOException {
-    send(meshKey.seal(id(sender), GossipCodec.encode(List.of(packet))));
-  }
-
   private void sendAs(int sender, Message... packet) throws IOException {
     send(requireNonNull(seal(sender).seal(id(1), GossipCodec.encode(List.of(packet)))));
   }
@@ -356,15 +243,6 @@ class MeshKeyHolderTest {
     return packets;
   }
 
-  /** Returns the messages in the answers that the mesh key opens. */
-  private List<Message> readable() throws Exception {
-    List<Message> messages = new ArrayList<>();
-    for (byte[] packet : drain()) {
-      messages.addAll(decode(meshKey.open(packet).orElse(new byte[0])));
-    }
-    return messages;
-  }
-
   private List<Message> readAs(int receiver) throws Exception {
     List<Message> messages = new ArrayList<>();
     for (byte[] packet : drain()) {
@@ -375,7 +253,7 @@ class MeshKeyHolderTest {
 
   private Optional<byte[]> open(int receiver, byte[] packet) {
     return Optional.ofNullable(seal(receiver).open(0, packet))
-        .filter(opened -> opened.key() == PacketSeal.Key.PAIR)
+        .filter(opened -> !opened.isGreeting())
         .map(opened -> opened.content().toArray());
   }
 
@@ -394,17 +272,12 @@ class MeshKeyHolderTest {
     return seals.computeIfAbsent(
         of,
         unused ->
-            new PacketSeal(
-                KEY, MESH, id(of), new byte[PacketSeal.BOOT_BYTES], Fixtures.authority(of)));
+            new PacketSeal(MESH, id(of), new byte[PacketSeal.BOOT_BYTES], Fixtures.authority(of)));
   }
 
   private SignedRecord alive(int of, int epoch) {
     return new OwnRecords(id(of), epoch, state(elsewhere.getLocalPort()), Fixtures.authority(of))
         .alive();
-  }
-
-  private SignedRecord olderAlive(int of, int epoch) {
-    return Fixtures.olderAlive(of, alive(of, epoch));
   }
 
   private static NodeState state(int port) {

@@ -4,7 +4,6 @@ package io.rhizome.node.core.cluster.join;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
@@ -18,12 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests the mesh key from any admitted node at given addresses. A node that missed a key
- * rotation cannot read the gossip of older nodes, so it may not know which node has which address.
- * Thread-safe; does not block.
+ * Asks any admitted node at given addresses whether this node is revoked. The call {@code
+ * GetMeshKey} then fails with the reason. Thread-safe; does not block.
  */
-public final class MeshKeySeeker {
-  private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
+public final class RevocationClient {
+  private static final Logger log = LoggerFactory.getLogger(RevocationClient.class);
 
   private static final int MAX_ADDRESSES = 16;
 
@@ -32,25 +30,18 @@ public final class MeshKeySeeker {
       Metadata.Key.of("rhizome-revoked", Metadata.ASCII_STRING_MARSHALLER);
 
   private final AddressCalls calls;
-  private final BiConsumer<Long, Bytes> onKey;
   private final BiConsumer<Endpoint, String> revoked;
 
   /**
    * Creates the client.
    *
-   * @param onKey receives each returned key with its policy version
    * @param revoked receives the address and the unproven reason if a peer rejects this node as
    *     revoked
    */
-  public MeshKeySeeker(
-      EventLoops loops,
-      MeshTls tls,
-      Tunnels tunnels,
-      BiConsumer<Long, Bytes> onKey,
-      BiConsumer<Endpoint, String> revoked)
+  public RevocationClient(
+      EventLoops loops, MeshTls tls, Tunnels tunnels, BiConsumer<Endpoint, String> revoked)
       throws SSLException {
     this.calls = new AddressCalls(loops, tls.clientOfAny(), tunnels);
-    this.onKey = onKey;
     this.revoked = revoked;
   }
 
@@ -61,10 +52,7 @@ public final class MeshKeySeeker {
     return Status.PERMISSION_DENIED.withDescription(why).asRuntimeException(trailers);
   }
 
-  /**
-   * Requests the key from at most {@value #MAX_ADDRESSES} of the addresses, one call each at a
-   * time.
-   */
+  /** Asks at most {@value #MAX_ADDRESSES} of the addresses, one call each at a time. */
   public void ask(Collection<Endpoint> addresses) {
     addresses.stream().limit(MAX_ADDRESSES).forEach(this::ask);
   }
@@ -79,12 +67,9 @@ public final class MeshKeySeeker {
             .whenComplete(
                 (answer, error) -> {
                   if (error == null) {
-                    onKey.accept(
-                        answer.message().getVersion(),
-                        Bytes.of(answer.message().getKey().toByteArray()));
                     return;
                   }
-                  log.debug("no mesh key from {}: {}", address, error.getMessage());
+                  log.debug("{} did not confirm the admission: {}", address, error.getMessage());
                   Metadata trailers = Status.trailersFromThrowable(error);
                   String why = Status.fromThrowable(error).getDescription();
                   if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
