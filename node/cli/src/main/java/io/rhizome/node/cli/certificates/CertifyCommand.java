@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
@@ -82,11 +81,6 @@ public final class CertifyCommand implements Callable<Integer> {
   List<String> scopeNames = List.of();
 
   @Option(
-      names = "--allow-unconstrained",
-      description = "Has no effect. Accepted for scripts of release 0.5.")
-  boolean allowUnconstrained;
-
-  @Option(
       names = "--due",
       description =
           "Renew only the certificates that expire within 60 days, lack their node's address or a node that renews them, or are not from the present CA, and keep their hosts. Made for a daily timer.")
@@ -141,9 +135,6 @@ public final class CertifyCommand implements Callable<Integer> {
     if (!scopeNames.isEmpty() && !newAuthority) {
       throw new ConfigException(
           "--names needs --new-authority, because a CA's names are fixed; to add a host to a certificate, use --host");
-    }
-    if (allowUnconstrained && !newAuthority) {
-      throw new ConfigException("--allow-unconstrained needs --new-authority");
     }
     Path directory = policy.node.operator.file().resolveSibling("");
     AuthorityChange change = new AuthorityChange(directory);
@@ -273,14 +264,7 @@ public final class CertifyCommand implements Callable<Integer> {
   }
 
   private void requireAuthority(Path key) {
-    // A plain `up` makes the authority. Scripts for release 0.3 ask for one all the same.
-    boolean madeByUp =
-        key.toAbsolutePath().normalize().startsWith(UserMesh.ofThisUser().directory());
-    if (newAuthority && madeByUp && Files.exists(key)) {
-      spec.commandLine()
-          .getErr()
-          .println("warning: the mesh keeps its CA; to replace it, first delete " + key);
-    } else if (Files.exists(key) == newAuthority) {
+    if (Files.exists(key) == newAuthority) {
       throw new ConfigException(
           newAuthority
               ? "%s: the CA key already exists; omit --new-authority, or change the CA with `rhizome mesh replace-ca`"

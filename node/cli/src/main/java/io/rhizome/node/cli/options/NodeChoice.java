@@ -125,14 +125,9 @@ public final class NodeChoice {
             + choices);
   }
 
-  /** Returns the nodes of that name. See also {@link UserMesh#founderId}. */
+  /** Returns the nodes of that name. */
   static List<NodeInfo> named(List<NodeInfo> known, String text) {
-    List<NodeInfo> named = known.stream().filter(info -> name(info).equals(text)).toList();
-    if (!named.isEmpty() || !text.equals(UserMesh.NODE)) {
-      return named;
-    }
-    String founder = UserMesh.ofThisUser().founderId().orElse("");
-    return known.stream().filter(info -> info.getNodeId().equals(founder)).toList();
+    return known.stream().filter(info -> name(info).equals(text)).toList();
   }
 
   public static String name(NodeInfo info) {

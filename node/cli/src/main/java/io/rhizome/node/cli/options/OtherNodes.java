@@ -28,9 +28,6 @@ public record OtherNodes(UserMesh mesh, Path services, Map<String, String> envir
 
   private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,63}");
 
-  /** The directory that release 0.3 told users to join with. It left no record of a join. */
-  private static final String FORMER_DIRECTORY = "rhizome-node";
-
   public static OtherNodes ofThisUser() {
     return new OtherNodes(UserMesh.ofThisUser(), SERVICES, System.getenv());
   }
@@ -51,13 +48,7 @@ public record OtherNodes(UserMesh mesh, Path services, Map<String, String> envir
 
   /** Returns the settings of the node that has joined with a token, if it still exists. */
   public Optional<Path> joined() {
-    return Stream.concat(
-            remembered().stream(),
-            Stream.of("", environment.getOrDefault("HOME", ""))
-                .map(parent -> Path.of(parent, FORMER_DIRECTORY)))
-        .map(directory -> directory.resolve(NodeConfig.FILE))
-        .filter(Files::exists)
-        .findFirst();
+    return remembered().map(directory -> directory.resolve(NodeConfig.FILE)).filter(Files::exists);
   }
 
   /**

@@ -3,10 +3,7 @@ package io.rhizome.node.cli.options;
 
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.keys.Roster;
 import io.rhizome.store.DurableFiles;
-import io.rhizome.text.ConfigException;
-import io.rhizome.text.InputException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +18,7 @@ import java.util.Optional;
  * @param directory has the layout that {@code rhizome mesh init --nodes 1} writes; may be absent
  */
 public record UserMesh(Path directory) {
-  /** The node's directory. Release 0.3 also gave this name to the node. */
+  /** The name of the node's directory. */
   public static final String NODE = "node-1";
 
   /** The file with the process id, gRPC address and directory of the last run, a line each. */
@@ -63,21 +60,6 @@ public record UserMesh(Path directory) {
 
   public Path operatorKey() {
     return directory.resolve("operator.key");
-  }
-
-  /**
-   * Returns the id of the node that founded this mesh, if it was founded on this machine. Commands
-   * accept {@link #NODE} for it, as scripts for release 0.3 expect, unless a node has that name.
-   */
-  public Optional<String> founderId() {
-    try {
-      return Roster.load(directory.resolve(Roster.FILE)).nodes().stream()
-          .findFirst()
-          .map(node -> node.id().toString());
-    } catch (IOException | ConfigException | InputException e) {
-      // A machine that has joined has no roster.
-      return Optional.empty();
-    }
   }
 
   /** Records that this process runs the node, so that later commands find its address. */

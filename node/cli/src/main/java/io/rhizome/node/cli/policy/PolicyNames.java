@@ -3,7 +3,6 @@ package io.rhizome.node.cli.policy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
@@ -54,12 +53,6 @@ public final class PolicyNames {
     // A node's configured name may differ from the name it was admitted with.
     for (NodeInfo node : view.nodes()) {
       add(EnrollmentKind.NODE.key(node.getNodeId()), node.getLabelsOrDefault("name", ""));
-    }
-    if (everCalled(EnrollmentKind.NODE.text(), UserMesh.NODE).isEmpty()) {
-      UserMesh.ofThisUser()
-          .founderId()
-          .map(id -> names.get(EnrollmentKind.NODE.key(id)))
-          .ifPresent(known -> known.addLast(UserMesh.NODE));
     }
   }
 

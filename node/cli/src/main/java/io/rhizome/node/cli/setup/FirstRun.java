@@ -16,6 +16,7 @@ import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.migration.PlainUpSettings;
 import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
@@ -44,23 +45,8 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
     Path file = mesh.settings();
     Path source = ConfigFile.existing(KeptFiles.restoreIfDamaged(file));
     out.println("starting the node of " + file);
-    return read(source, file, environment, flags);
-  }
-
-  /**
-   * Reads the settings of a plain {@code rhizome up}. Those that release 0.3 wrote have no search
-   * for engines. Their node searches once at each start, as it did then.
-   */
-  public static ConfigReport read(
-      Path source, Path file, Map<String, String> environment, SortedMap<String, String> flags)
-      throws IOException {
-    NodeConfig written = ConfigReport.readCopy(source, file, Map.of(), new TreeMap<>()).read();
-    Map<String, String> variables = new TreeMap<>(environment);
-    if (written.identity().authority() == null && written.engineSearch().ports().isEmpty()) {
-      variables.putIfAbsent("RHIZOME_ENGINE_SEARCH_PORTS", NodeYaml.ENGINE_PORTS);
-      variables.putIfAbsent("RHIZOME_ENGINE_SEARCH_REPEAT", "false");
-    }
-    return ConfigReport.readCopy(source, file, variables, flags);
+    return ConfigReport.readCopy(
+        source, file, PlainUpSettings.migrate(source, file, environment), flags);
   }
 
   void foundIfAbsent(Map<String, String> flags) throws IOException {

@@ -42,10 +42,7 @@ public final class MachineSettings {
         onDamaged.accept(file);
       }
       if (path != null || Files.exists(source)) {
-        return Optional.of(
-            path == null && file.equals(mesh.settings())
-                ? FirstRun.read(source, file, System.getenv(), new TreeMap<>())
-                : ConfigReport.readCopy(source, file, System.getenv(), new TreeMap<>()));
+        return Optional.of(ConfigReport.readCopy(source, file, System.getenv(), new TreeMap<>()));
       }
     }
     return Optional.empty();

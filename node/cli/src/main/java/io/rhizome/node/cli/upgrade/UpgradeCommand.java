@@ -2,9 +2,7 @@
 package io.rhizome.node.cli.upgrade;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.grpc.Status;
 import io.grpc.StatusException;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.client.calls.ReleaseUpload;
 import io.rhizome.node.cli.options.WaveText;
@@ -13,13 +11,13 @@ import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.cli.policy.Protection;
+import io.rhizome.node.cli.previous.LongTextNotice;
 import io.rhizome.node.core.fleet.ApplyWarnings;
 import io.rhizome.node.core.resources.PlannedChange;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.Digest;
 import io.rhizome.store.release.Release;
-import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -95,8 +93,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Option(
       names = "--window",
       paramLabel = "HH:MM-HH:MM",
-      description =
-          "The daily time in which nodes may switch, in UTC. All nodes must run 0.6 or later.")
+      description = "The daily time in which nodes may switch, in UTC. ")
   @Nullable String window;
 
   @Option(names = "--no-wait", description = "End once the upgrade has begun.")
@@ -152,13 +149,6 @@ public final class UpgradeCommand implements Callable<Integer> {
         LongTextNotice.print(client, view, spec.commandLine().getErr());
       }
       return view.propose(List.of(PlannedChange.of(document, view.snapshot()).change()));
-    } catch (StatusRuntimeException e) {
-      if (window != null && e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
-        throw new ConfigException(
-            e.getStatus().getDescription() + "; leave out --window while a node runs release 0.5",
-            e);
-      }
-      throw e;
     }
   }
 
@@ -203,13 +193,6 @@ public final class UpgradeCommand implements Callable<Integer> {
             release,
             sent / 1e6);
       }
-    } catch (StatusException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw new ConfigException(
-            "this node runs release 0.4 or older; install the package on it by hand, or name a newer node with --node",
-            e);
-      }
-      throw e;
     }
   }
 }

@@ -7,7 +7,6 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
@@ -59,11 +58,8 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     return isUndo(end) && count(end, "DONE") == 0 ? 0 : ExitStatus.FAILED;
   }
 
-  /** Reads the documents, because the node that answers may run release 0.5. */
   private static boolean isUndo(UpgradeStatus status) {
-    return status.getPhase().equals("STOPPED")
-        && UpgradeStep.isUndo(
-            CanonicalJson.read(status.getSpec()), CanonicalJson.read(status.getStep()));
+    return status.getVersion().endsWith(UpgradeStep.UNDO);
   }
 
   private static boolean isUnderWay(UpgradeStatus status) {

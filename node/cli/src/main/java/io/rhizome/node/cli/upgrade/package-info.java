@@ -2,8 +2,8 @@
 /**
  * {@code rhizome upgrade}: turns packages into signed releases, pushes them, and writes and follows
  * the {@code Upgrade} of policy. Start reading at {@link
- * io.rhizome.node.cli.upgrade.UpgradeCommand}. Depends on {@code options}, {@code output} and
- * {@code policy}.
+ * io.rhizome.node.cli.upgrade.UpgradeCommand}. Depends on {@code options}, {@code output}, {@code
+ * policy} and {@code previous}.
  */
 @NullMarked
 package io.rhizome.node.cli.upgrade;

@@ -41,9 +41,4 @@ class UserMeshTest {
     lock.close();
     assertThat(mesh.runningAt()).isEmpty();
   }
-
-  @Test
-  void aMachineThatHasJoinedKnowsNoFounder(@TempDir Path dir) {
-    assertThat(new UserMesh(dir).founderId()).isEmpty();
-  }
 }

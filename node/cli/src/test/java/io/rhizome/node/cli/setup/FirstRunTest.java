@@ -64,7 +64,7 @@ class FirstRunTest {
   }
 
   @Test
-  void flagsForTheClientPortsMeanWhatTheyDidInRelease03() throws IOException {
+  void flagsForTheClientPortsReplaceThoseOfAPairedMachine() throws IOException {
     flags.putAll(Map.of("http.bind", "0.0.0.0", "api.plaintext", "true", "api.tlsPort", "4"));
 
     NodeConfig config = prepare();
@@ -87,6 +87,8 @@ class FirstRunTest {
     assertThat(config.engineSearch().ports()).contains(11434);
     assertThat(config.engineSearch().repeat()).isFalse();
     assertThat(dir.resolve("mesh/ca.key")).doesNotExist();
+    assertThat(NodeConfig.load(dir.resolve("mesh/node-1/rhizome.yaml"), Map.of(), flags))
+        .isEqualTo(config);
   }
 
   @Test

@@ -100,15 +100,6 @@ class PairedMachineTest {
   }
 
   @Test
-  void findsTheNodeThatTheGuideOfRelease03Made() throws IOException {
-    Path settings =
-        Files.createFile(
-            Files.createDirectory(dir.resolve("rhizome-node")).resolve(NodeConfig.FILE));
-
-    assertThat(others().joined()).contains(settings);
-  }
-
-  @Test
   void refusesToFoundAMeshBesideTheNodeOfAService() throws IOException {
     Path node = Files.createDirectories(dir.resolve("services/box"));
     others().requireNone();

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.upgrade;
+package io.rhizome.node.cli.previous;
 
 import com.google.common.collect.Multiset;
 import com.google.common.collect.TreeMultiset;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.resources.Kind;
@@ -21,6 +23,7 @@ import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.ShowModelRequest;
 import io.rhizome.v1.ShowModelResponse;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -29,16 +32,34 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Names the models that cut long texts under release 0.6, and refuse them from 0.7 on. Blocks. */
-final class LongTextNotice {
+public final class LongTextNotice {
+  private static final Logger log = LoggerFactory.getLogger(LongTextNotice.class);
+
   /** A large mesh has thousands of holders, and each failed call may take seconds. */
   private static final int MAX_TRIES = 3;
 
   private LongTextNotice() {}
 
-  /** Says so too if no model is affected. Works with nodes of release 0.6. */
-  static void print(NodeClient client, PolicyView view, PrintWriter err) {
+  /**
+   * Prints the notice if the operator's key is at hand. The command of release 0.6, which may have
+   * begun the upgrade, does not print it.
+   */
+  public static void printIfOperator(NodeOption node, PrintWriter err) {
+    try (NodeClient client = node.connect();
+        PolicyView view =
+            PolicyView.read(node, node.operator.load(), CallRetries.sleeping(err::println), true)) {
+      print(client, view, err);
+    } catch (IOException | ConfigException | StatusRuntimeException e) {
+      log.debug("policy needs the operator's key, and the status does not", e);
+    }
+  }
+
+  /** Prints the affected models, or that there are none. */
+  public static void print(NodeClient client, PolicyView view, PrintWriter err) {
     SortedSet<String> affected = new TreeSet<>();
     Multiset<String> unread = TreeMultiset.create();
     Set<String> read = new HashSet<>();
