@@ -8,13 +8,13 @@ import { after, afterEach, test } from "node:test";
 import { promisify } from "node:util";
 import { LAN_HOST, launchBrowser } from "./browser.mjs";
 import { startProxy } from "./proxy.mjs";
-import { sampleFleet, sampleResponses } from "./sample-mesh.mjs";
+import { sampleFleet, sampleResponses, totalsOf } from "./sample-mesh.mjs";
 
 const [nodeUrl, setup] = process.argv.slice(2);
 const { viewerKey, clientKey, operatorKey, launcher, nodeAddress, spareEngine, sparePorts, scratch } =
   JSON.parse(setup);
 const MARKUP = "<img id=injected src=x>";
-// The answers of a real node of release 0.3, a minute after the site warehouse was cut off.
+// The answers of a real node, a minute after the site warehouse was cut off. The mesh lacks its totals.
 const OUTAGE = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
 const VIEWS = [
   "Sites",
@@ -403,6 +403,7 @@ test("the map draws each link of the way to a node", async () => {
 
 test("the morning after, the first pages tell which site was away, when, and which requests failed", async () => {
   Object.assign(responses, JSON.parse(OUTAGE));
+  responses["admin/v1/mesh"].totals = totalsOf(responses["admin/v1/mesh"].nodes);
   await open();
   await sees(/no node of site warehouse is in reach.*check the site's link/, region("Problems"));
   await follow("Overview");

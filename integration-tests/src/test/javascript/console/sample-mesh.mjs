@@ -124,6 +124,18 @@ function sampleHolder({ name, site, info, report: { status } }) {
   };
 }
 
+/** Returns the totals of a mesh whose nodes are all on one page. */
+export function totalsOf(nodes) {
+  const sites = [...new Set(nodes.map(({ site }) => site))].map((site) => {
+    const own = nodes.filter((node) => node.site === site);
+    const alive = own.filter(({ info }) => info.status === "ALIVE").length;
+    const details = { present: alive, last_seen_millis: 0, releases: [], models: [], model_versions: 0, month_bytes: -1 };
+    return { site, nodes: own.length, alive, details };
+  });
+  const models = [...new Set(nodes.flatMap(({ info }) => info.models.map(({ name }) => name)))];
+  return { matching: nodes.length, sites, models };
+}
+
 /** Returns the responses by path, for `startProxy`. */
 export function sampleResponses(size) {
   const nodes = Array.from({ length: size }, (_, index) => sampleNode(index, size));
@@ -136,7 +148,7 @@ export function sampleResponses(size) {
     condition: `if the chosen node took ${(millis(holder) - millis(chosen)).toFixed(2)} ms longer`,
   }));
   return {
-    "admin/v1/mesh": { nodes, sites: [] },
+    "admin/v1/mesh": { nodes, sites: [], totals: totalsOf(nodes) },
     "admin/v1/jobs": { jobs: [JOB] },
     "admin/v1/explain": { router: "hot_cold", model: "detector", version: 1, chosen: chosen.node_id, holders, changes },
   };

@@ -9,23 +9,15 @@ export function parseMesh(response) {
   return {
     listed,
     nodes,
-    sites: response.totals?.sites ?? countSites(nodes),
-    modelNames: response.totals?.models ?? nodes.flatMap(({ info }) => info.models.map(({ name }) => name)),
-    matching: response.totals?.matching ?? nodes.length,
+    sites: response.totals.sites,
+    modelNames: response.totals.models,
+    matching: response.totals.matching,
     siteReports: response.sites,
     byId: new Map(nodes.map((node) => [node.id, node])),
     self: nodes.find((node) => node.info.self),
     slowest: nodes.filter((node) => node.responseMicros > 0).sort((a, b) => b.responseMicros - a.responseMicros)[0],
   };
 }
-
-/** A node of release 0.4 or older lists all nodes, and no totals. */
-const countSites = (nodes) =>
-  [...Map.groupBy(nodes, ({ site }) => site)].map(([site, own]) => ({
-    site,
-    nodes: own.length,
-    alive: own.filter(({ info }) => info.status === "ALIVE").length,
-  }));
 
 function parseNode(entry) {
   const { info } = entry;

@@ -14,21 +14,16 @@ const TOTALS_ONLY = { offset: 1_000_000, site_details: true };
 const GIGABYTE = 1e9;
 const TONES = { critical: "bad", warning: "warn" };
 
-/** Stands in for the details that a node of release 0.5 lacks. */
-const NO_DETAILS = { last_seen_millis: 0, releases: [], models: [], model_versions: 0, month_bytes: -1 };
-
 async function readSites() {
   const [{ totals }, { problems }] = await Promise.all([
     read("admin/v1/mesh", { query: TOTALS_ONLY }),
     read("admin/v1/problems"),
   ]);
   const bySite = Map.groupBy(problems, ({ site }) => site);
-  return (totals?.sites ?? [])
-    .map(({ site, nodes, alive, details }) => ({
-      ...NO_DETAILS,
+  return totals.sites
+    .map(({ site, nodes, details }) => ({
       id: site,
       nodes,
-      present: alive,
       ...details,
       // The node lists the most severe problem first.
       problems: [...Map.groupBy(bySite.get(site) ?? [], ({ kind }) => kind).values()].map(([worst]) => worst),

@@ -9,7 +9,6 @@ const PARTS = [
   { name: "queue", label: "queue", color: "queue" },
   { name: "preparation", label: "preparation", color: "preparation" },
   { name: "model", label: "model", color: "run" },
-  { name: "peer", label: "older node", color: "run" },
   { name: "stream", label: "rest of the answer", color: "streamed" },
 ];
 
