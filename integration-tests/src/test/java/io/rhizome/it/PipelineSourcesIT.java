@@ -108,7 +108,8 @@ final class PipelineSourcesIT {
             .replace("NEAR", photos.url())
             .replace("HOOK", "{webhook: \"" + hook.url() + "\", tokenSecret: hook}"));
     mesh.pushBuiltIn(1, "echo");
-    mesh.pushBuiltIn(2, "echo");
+    // A second push would make version 2, whose only copy the last test may kill.
+    mesh.load(2, "echo");
     mesh.pushDigits(
         1, Checkout.find().root().resolve("deploy/models/digits.onnx"), "digits", Digits.steps());
     // The photos travel during the first tests. A decoder ignores the padding.

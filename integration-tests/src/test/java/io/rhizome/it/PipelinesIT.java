@@ -172,9 +172,8 @@ final class PipelinesIT {
   private void pushModels() throws Exception {
     Path digits = Checkout.find().root().resolve("deploy/models/digits.onnx");
     mesh.pushDigits(CLOUD, digits, "large", Digits.steps());
-    for (int node : PLANT) {
-      mesh.pushBuiltIn(node, "echo");
-    }
+    mesh.pushBuiltIn(PLANT.get(0), "echo");
+    mesh.load(PLANT.get(1), "echo");
     mesh.pushDigits(1, digits, "digits", Digits.steps());
     mesh.operate(
         1,
