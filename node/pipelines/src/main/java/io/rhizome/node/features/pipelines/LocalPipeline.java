@@ -24,11 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +58,7 @@ final class LocalPipeline implements AutoCloseable {
   final MessageIdKeeper messageIds;
   final SceneKeeper scene;
   final PinKeeper pin;
+  final FormerOwners formerOwners;
 
   /** Null if the pipeline has no source. */
   final @Nullable DeviceKeeper devices;
@@ -91,9 +91,6 @@ final class LocalPipeline implements AutoCloseable {
   /** The results that each sink has taken, by its name. */
   private final Map<String, Sent> sent = new ConcurrentHashMap<>();
 
-  /** The nodes that have messages for the owner, and the time at which each last said so. */
-  private final SortedMap<NodeId, Long> formerOwners = new TreeMap<>();
-
   private record Sent(long total, long inLastRound) {}
 
   private record Running(
@@ -111,10 +108,13 @@ final class LocalPipeline implements AutoCloseable {
       PipelineSpec spec, @Nullable LocalPipeline previous, RunFactory factory, long nowNanos) {
     this.spec = spec;
     this.factory = factory;
-    ownership =
-        previous != null && previous.spec.site().equals(spec.site()) && spec.source() != null
-            ? previous.ownership
-            : new Ownership(factory.self(), spec.name(), nowNanos);
+    if (previous != null && previous.spec.site().equals(spec.site()) && spec.source() != null) {
+      ownership = previous.ownership;
+      formerOwners = previous.formerOwners;
+    } else {
+      ownership = new Ownership(factory.self(), spec.name(), nowNanos);
+      formerOwners = new FormerOwners();
+    }
     stats = previous == null ? new PipelineStats(nowNanos) : previous.stats;
     messageIds = previous == null ? factory.messageIds(spec, nowNanos) : previous.messageIds;
     devices = factory.devices(spec, previous == null ? null : previous.devices);
@@ -125,7 +125,7 @@ final class LocalPipeline implements AutoCloseable {
     unstrandedNanos = nowNanos;
     sinks = factory.sinks(spec);
     try {
-      messages = spec.readsBroker() ? factory.messages(spec) : null;
+      messages = spec.readsBroker() ? factory.messages(spec, formerOwners) : null;
       sinks.recover();
     } catch (IOException e) {
       queuesUnread = true;
@@ -148,11 +148,12 @@ final class LocalPipeline implements AutoCloseable {
       stop();
       now = null;
     }
+    boolean staysOwner = ownership.isOwner() && candidates.contains(factory.self());
     Health health = now == null ? Health.CONNECTING : now.reader().health();
     if (now != null && now.reader().hasFailed()) {
       setSourceFault(now.reader().fault());
       sourceRemedy = now.reader().remedy();
-    } else if (now == null && ownership.isOwner() && !start()) {
+    } else if (now == null && staysOwner && !start()) {
       health = Health.FAILED;
     }
     if (now != null && health == Health.FLOWING && stuckMillis() < MAX_LISTENING_LAG_MILLIS) {
@@ -173,6 +174,17 @@ final class LocalPipeline implements AutoCloseable {
       factory.recordStart(spec);
     }
     follow();
+    if (ownership.isOwner()) {
+      if (!staysOwner && spec.readsBroker()) {
+        List<NodeId> others = new ArrayList<>(factory.sites().possibleOwners(spec));
+        others.remove(factory.self());
+        formerOwners.onTakeover(nowNanos, others);
+      }
+      formerOwners.onRound(nowNanos, ownership.isFlowing(), factory.sites()::isUsable);
+      if (running == null) {
+        start();
+      }
+    }
     return claim;
   }
 
@@ -210,7 +222,7 @@ final class LocalPipeline implements AutoCloseable {
   MessageQueues openMessages() throws IOException {
     MessageQueues open = messages;
     if (open == null) {
-      open = factory.messages(spec);
+      open = factory.messages(spec, formerOwners);
       messages = open;
     }
     return open;
@@ -226,23 +238,18 @@ final class LocalPipeline implements AutoCloseable {
     return !ownership.isOwner() && queuedMessages() > 0;
   }
 
-  /** Returns for how long this node has had such messages. Call it each round. */
+  /** True while this node has queued messages, or may still queue some. */
+  boolean mayHaveMessages() {
+    return spec.readsBroker() && (ownership.isOwner() || queuedMessages() > 0);
+  }
+
+  /** Returns for how long this node has had stranded messages. Call it each round. */
   long strandedNanos(long nowNanos) {
     if (!hasStrandedMessages()) {
       unstrandedNanos = nowNanos;
       moveObstacle = "";
     }
     return nowNanos - unstrandedNanos;
-  }
-
-  void onFormerOwner(long nowNanos, NodeId node) {
-    formerOwners.put(node, nowNanos);
-  }
-
-  /** Returns the nodes that need the owner's claims, although they may no longer be candidates. */
-  List<NodeId> formerOwners(long nowNanos) {
-    formerOwners.values().removeIf(heard -> nowNanos - heard > Ownership.LEASE_NANOS);
-    return List.copyOf(formerOwners.keySet());
   }
 
   Optional<NodeId> flowingPeer(long nowNanos) {
@@ -258,32 +265,33 @@ final class LocalPipeline implements AutoCloseable {
   }
 
   /**
-   * Notes that a former owner has older messages. If the steps are stuck on newer ones, the run
-   * begins again, so that those wait too.
+   * Passes news of a former owner on, if this node is the owner. If a wait begins while the steps
+   * are stuck on newer messages, the run begins again, so that those wait too.
    */
-  void expectOlderMessages() {
-    MessageQueues open = messages;
-    if (open != null) {
-      if (!open.expectsOlder() && !stats.stepFault().isEmpty()) {
+  void tellOwner(Consumer<FormerOwners> news) {
+    if (ownership.isOwner() && spec.readsBroker()) {
+      boolean waited = formerOwners.areAwaited();
+      news.accept(formerOwners);
+      if (!waited && formerOwners.areAwaited() && !stats.stepFault().isEmpty()) {
         stop();
       }
-      open.expectOlder();
     }
   }
 
   Optional<Claim> release(long nowNanos) {
     stop();
+    formerOwners.clear();
     return ownership.release(nowNanos);
   }
 
+  /** Only a round starts a run, because a changed document may no longer select this node. */
   private void follow() {
     if (ownership.isFlowing()) {
       sourceFault = "";
     }
     if (!ownership.isOwner()) {
       stop();
-    } else if (running == null) {
-      start();
+      formerOwners.clear();
     }
   }
 

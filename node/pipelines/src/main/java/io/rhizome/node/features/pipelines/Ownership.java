@@ -95,7 +95,7 @@ final class Ownership {
    */
   Optional<Claim> onRound(long nowNanos, List<NodeId> candidates, Health health) {
     if (!candidates.contains(self)) {
-      return release(nowNanos);
+      return standAside(nowNanos);
     }
     if (!isOwner()) {
       long waitNanos = claim == Claim.RELEASED ? TURN_NANOS / 2 : LEASE_NANOS;
@@ -112,6 +112,19 @@ final class Ownership {
     boolean givesUp =
         health == Health.FAILED && candidates.size() > 1 && nowNanos - patientUntilNanos >= 0;
     return set(self, givesUp ? Claim.RELEASED : Claim.CONNECTING, nowNanos);
+  }
+
+  /**
+   * Runs a round of a node that is no candidate. Such a node gets no claims, so silence tells it
+   * nothing. Once it is a candidate, it waits for a release or a lease, as after its start.
+   */
+  private Optional<Claim> standAside(long nowNanos) {
+    if (!isOwner() && (owner == null || nowNanos - claimNanos >= LEASE_NANOS)) {
+      owner = null;
+      claim = Claim.CONNECTING;
+      claimNanos = nowNanos;
+    }
+    return release(nowNanos);
   }
 
   /** Gives the pipeline up, and returns the claim to send if this node was its owner. */

@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.CameraPin;
 import io.rhizome.mesh.v1.MessageSerials;
 import io.rhizome.mesh.v1.PipelineClaims;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
+import io.rhizome.mesh.v1.PipelineClaimsReceived;
 import io.rhizome.mesh.v1.PipelineDevices;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.mesh.v1.SceneNotes;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -233,7 +235,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         afterRound.accept(pipeline);
       }
       boolean moving = !stopping && pipeline.hasStrandedMessages();
-      for (NodeId peer : pipeline.formerOwners(now)) {
+      for (NodeId peer : pipeline.formerOwners.list()) {
         if (claim != null) {
           claims
               .computeIfAbsent(peer, first -> PipelineClaims.newBuilder())
@@ -248,7 +250,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
             claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
         pin.ifPresent(known -> toPeer.putPins(pipeline.spec.name(), known));
         if (moving) {
-          toPeer.putMoving(pipeline.spec.name(), pipeline.moveObstacle().isEmpty());
+          toPeer.addMoving(pipeline.spec.name());
         }
         if (claim != null) {
           toPeer.putByPipeline(pipeline.spec.name(), claim);
@@ -264,26 +266,46 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
 
   /** A lost claim needs no handling: the next round sends another, or the lease ends. */
   private void send(NodeId peer, PipelineClaims.Builder claims) {
-    var unused =
+    long askedNanos = node.runtime().nanos();
+    CompletableFuture<PipelineClaimsReceived> answer =
         node.peers()
             .call(
                 peer,
                 PipelinePeerServiceGrpc.getClaimMethod(),
                 claims.build(),
                 PeerCalls.within(CLAIM_LIMIT));
+    for (String name : claims.getByPipelineMap().keySet()) {
+      LocalPipeline pipeline = pipelines.get(name);
+      if (pipeline != null && pipeline.formerOwners.list().contains(peer)) {
+        var unused =
+            answer.thenAcceptAsync(
+                received -> {
+                  if (!received.getUnfinishedList().contains(name)) {
+                    pipeline.formerOwners.onFinished(askedNanos, peer);
+                  }
+                },
+                rounds);
+      }
+    }
   }
 
-  void onClaims(NodeId from, PipelineClaims claims) {
-    var unused =
-        rounds.submit(
-            () -> {
-              claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
-              claims.getMovingMap().forEach((name, soon) -> onMoving(from, name, soon));
-              claims
-                  .getByPipelineMap()
-                  .forEach((name, claim) -> onClaim(from, name, claim, claims));
-              return true;
-            });
+  CompletableFuture<PipelineClaimsReceived> onClaims(NodeId from, PipelineClaims claims) {
+    return rounds.submit(
+        () -> {
+          claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
+          claims.getMovingList().forEach(name -> onMoving(from, name));
+          claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim, claims));
+          return PipelineClaimsReceived.newBuilder()
+              .addAllUnfinished(
+                  claims.getByPipelineMap().keySet().stream().filter(this::isUnfinished).toList())
+              .build();
+        });
+  }
+
+  /** A node that stops moves nothing, so nobody needs to wait for it. */
+  private boolean isUnfinished(String name) {
+    LocalPipeline pipeline = pipelines.get(name);
+    return pipeline != null && !stopping && pipeline.mayHaveMessages();
   }
 
   /** A node of the pipeline's former site can give a first pin, but cannot replace one. */
@@ -294,14 +316,11 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
-  private void onMoving(NodeId from, String name, boolean soon) {
+  private void onMoving(NodeId from, String name) {
     LocalPipeline pipeline = pipelines.get(name);
     if (pipeline != null
         && sites.objectionToResults(pipeline.spec, from, node.enrolled()).isEmpty()) {
-      pipeline.onFormerOwner(node.runtime().nanos(), from);
-      if (soon) {
-        pipeline.expectOlderMessages();
-      }
+      pipeline.tellOwner(former -> former.onAnnouncement(node.runtime().nanos(), from));
     }
   }
 

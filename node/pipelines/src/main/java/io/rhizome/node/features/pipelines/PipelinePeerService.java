@@ -36,9 +36,7 @@ final class PipelinePeerService extends PipelinePeerServiceGrpc.PipelinePeerServ
 
   @Override
   public void claim(PipelineClaims request, StreamObserver<PipelineClaimsReceived> observer) {
-    driver.onClaims(CallingPeer.KEY.get(), request);
-    observer.onNext(PipelineClaimsReceived.getDefaultInstance());
-    observer.onCompleted();
+    PipelineService.respond(() -> driver.onClaims(CallingPeer.KEY.get(), request), observer);
   }
 
   @Override

@@ -96,6 +96,18 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
         .findFirst();
   }
 
+  /** The usable nodes that may have queued messages of a pipeline, as owners of any version. */
+  List<NodeId> possibleOwners(PipelineSpec spec) {
+    return usableAtSite(spec)
+        .map(Member::id)
+        .filter(node -> objectionToRights(spec, node).isEmpty())
+        .toList();
+  }
+
+  boolean isUsable(NodeId node) {
+    return membership.get().member(node).filter(member -> member.status().usable()).isPresent();
+  }
+
   boolean isAtSite(PipelineSpec spec, NodeId node) {
     return usableAtSite(spec).anyMatch(member -> member.id().equals(node));
   }

@@ -311,8 +311,7 @@ final class QueueHandover {
     List<byte[]> records = results.getResultsList().stream().map(ByteString::toByteArray).toList();
     try {
       if (BacklogLosses.isOfMessages(results.getSink()) && pipeline.spec.readsBroker()) {
-        pipeline.expectOlderMessages();
-        pipeline.openMessages().addMoved(records);
+        appendMessages(pipeline, records, sender);
       } else {
         pipeline
             .openQueue(results.getSink())
@@ -323,6 +322,17 @@ final class QueueHandover {
       throw refusal(String.valueOf(e.getMessage()));
     }
     return QueuedResultsTaken.getDefaultInstance();
+  }
+
+  private void appendMessages(LocalPipeline pipeline, List<byte[]> records, NodeId sender)
+      throws IOException {
+    try {
+      pipeline.openMessages().addMoved(records);
+    } catch (IOException e) {
+      pipeline.tellOwner(former -> former.onRefused(node.runtime().nanos(), sender));
+      throw e;
+    }
+    pipeline.tellOwner(former -> former.onMessages(node.runtime().nanos(), sender));
   }
 
   private static StatusRuntimeException refusal(String reason) {

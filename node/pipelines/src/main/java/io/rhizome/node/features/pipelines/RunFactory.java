@@ -81,6 +81,10 @@ final class RunFactory {
     return node.runtime();
   }
 
+  PipelineSites sites() {
+    return sites;
+  }
+
   NodeId self() {
     return node.id();
   }
@@ -99,12 +103,13 @@ final class RunFactory {
   }
 
   /** Opens the queues of a pipeline's messages. Blocks. */
-  MessageQueues messages(PipelineSpec spec) throws IOException {
+  MessageQueues messages(PipelineSpec spec, FormerOwners formerOwners) throws IOException {
     return new MessageQueues(
         queueDirectory().resolve(spec.name()),
         spec.sinks().size(),
         MessageQueues.MAX_BYTES,
         () -> sites.objectionToData(spec, pipelines.get(), node.id()),
+        formerOwners::areAwaited,
         runtime()::nanos);
   }
 

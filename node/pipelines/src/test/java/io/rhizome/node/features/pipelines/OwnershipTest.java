@@ -25,6 +25,7 @@ class OwnershipTest {
   private final Map<NodeId, Ownership> living = new LinkedHashMap<>();
   private final Set<NodeId> blind = new HashSet<>();
   private final Set<NodeId> cutOff = new HashSet<>();
+  private List<NodeId> candidates = order;
   private long nowNanos;
 
   private static NodeId id(int number) {
@@ -49,7 +50,8 @@ class OwnershipTest {
       living.forEach(
           (node, state) ->
               state
-                  .onRound(nowNanos, order, blind.contains(node) ? Health.FAILED : Health.FLOWING)
+                  .onRound(
+                      nowNanos, candidates, blind.contains(node) ? Health.FAILED : Health.FLOWING)
                   .ifPresent(claim -> send(node, claim)));
     }
   }
@@ -57,7 +59,9 @@ class OwnershipTest {
   private void send(NodeId from, PipelineClaims.Claim claim) {
     living.forEach(
         (to, state) -> {
-          if (!to.equals(from) && cutOff.contains(to) == cutOff.contains(from)) {
+          if (!to.equals(from)
+              && candidates.contains(to)
+              && cutOff.contains(to) == cutOff.contains(from)) {
             state.onClaim(nowNanos, from, claim);
           }
         });
@@ -128,6 +132,28 @@ class OwnershipTest {
     NodeId first = order.get(0);
     send(first, Objects.requireNonNull(living.remove(first)).release(nowNanos).orElseThrow());
     run(1);
+    assertThat(owners()).containsExactly(1);
+  }
+
+  @Test
+  void aNodeThatBecomesACandidateLeavesTheOwnerALeaseToLearnOfIt() {
+    candidates = order.subList(0, 1);
+    run(60);
+    // The owner is slow, and has not seen the change.
+    living.remove(order.get(0));
+    candidates = order.subList(1, 2);
+    run(3);
+    assertThat(owners()).isEmpty();
+    run(1);
+    assertThat(owners()).containsExactly(1);
+  }
+
+  @Test
+  void aNodeThatBecomesACandidateTakesAReleasedPipelineAtOnce() {
+    candidates = order.subList(0, 1);
+    run(60);
+    candidates = order.subList(1, 2);
+    run(2);
     assertThat(owners()).containsExactly(1);
   }
 

@@ -226,10 +226,12 @@ final class MessageBuffer {
 
   /** Returns the next message, or null if none may start now. */
   synchronized @Nullable SourceInput poll() {
+    // The wait ends after the last moved message is in its queue, so it is read first.
+    boolean expectsOlder = queues.expectsOlder();
     if (moved.hasUnread()) {
       return startStored(moved);
     }
-    if (queues.expectsOlder()) {
+    if (expectsOlder) {
       return null;
     }
     if (own.hasUnread()) {

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -23,9 +23,6 @@ import java.util.function.Supplier;
 public final class MessageQueues {
   /** The bound of each queue: about two million sensor readings. */
   public static final long MAX_BYTES = 256 << 20;
-
-  /** A former owner announces its messages each second, until all have moved. */
-  private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** A result has up to this much besides the snapshot of its message. */
   private static final long RESULT_BYTES = 1 << 20;
@@ -39,11 +36,11 @@ public final class MessageQueues {
   final QueueLosses losses;
 
   private final Supplier<Optional<String>> objection;
+  private final BooleanSupplier expectsOlder;
   private final LongSupplier nanos;
   private final DiskReserve reserve;
   private final int sinks;
   private final AtomicLong largestBytes = new AtomicLong();
-  private volatile long expectedUntilNanos;
 
   /** The reason why messages neither reach the disk nor leave it; empty if there is none. */
   private volatile String obstacle = "";
@@ -54,12 +51,14 @@ public final class MessageQueues {
    * @param directory the pipeline's directory, which has the queues of its sinks too
    * @param sinks the number of those queues
    * @param objection returns the rule of policy that keeps the pipeline's data from this node
+   * @param expectsOlder returns true while a former owner may still move messages here
    */
   public MessageQueues(
       Path directory,
       int sinks,
       long maxBytes,
       Supplier<Optional<String>> objection,
+      BooleanSupplier expectsOlder,
       LongSupplier nanos)
       throws IOException {
     own = open(directory.resolve(BacklogLosses.OWN_MESSAGES), maxBytes);
@@ -69,7 +68,7 @@ public final class MessageQueues {
     this.sinks = sinks;
     this.objection = objection;
     this.nanos = nanos;
-    expectedUntilNanos = nanos.getAsLong();
+    this.expectsOlder = expectsOlder;
   }
 
   private static DiskQueue open(Path directory, long maxBytes) throws IOException {
@@ -93,18 +92,12 @@ public final class MessageQueues {
 
   /** Forces a former owner's messages to disk, or throws and keeps none. Blocks. */
   public void addMoved(List<byte[]> records) throws IOException {
-    expectOlder();
     requireRoomForResults(records);
     moved.append(records);
   }
 
-  /** Holds this node's own messages back for a moment, because older ones are on their way. */
-  public void expectOlder() {
-    expectedUntilNanos = nanos.getAsLong() + ANNOUNCEMENT_NANOS;
-  }
-
-  public boolean expectsOlder() {
-    return nanos.getAsLong() - expectedUntilNanos < 0;
+  boolean expectsOlder() {
+    return expectsOlder.getAsBoolean();
   }
 
   /** Forces messages to disk, and returns the sequence number of the first. Blocks. */

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.QueuedMessage;
 import io.rhizome.node.core.resources.BacklogLosses;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,7 @@ final class MessageBufferTest {
 
   private final List<Integer> acknowledged = new ArrayList<>();
   private Optional<String> rule = Optional.empty();
+  private BooleanSupplier expectsOlder = () -> false;
   private MessageQueues queues;
   private MessageBuffer buffer;
   private long nanos;
@@ -37,7 +40,9 @@ final class MessageBufferTest {
 
   @BeforeEach
   void open() throws IOException {
-    queues = new MessageQueues(directory, 1, BOUND, () -> rule, () -> nanos);
+    queues =
+        new MessageQueues(
+            directory, 1, BOUND, () -> rule, () -> expectsOlder.getAsBoolean(), () -> nanos);
     InputMemory.Share memory = new InputMemory(8 << 20, 1 << 20).newShare();
     buffer = new MessageBuffer(queues, memory, () -> dropped++, () -> nanos, () -> 0);
   }
@@ -167,15 +172,35 @@ final class MessageBufferTest {
   @Test
   void aFormerOwnersMessagesRunFirstOrAreMarkedAsLate() throws IOException {
     next = 10;
-    queues.expectOlder();
-    arrive(2, false);
+    expectsOlder = () -> true;
+    arrive(1, false);
+    pass(Duration.ofHours(1).toNanos());
+    arrive(1, false);
+    assertThat(runAll()).isEmpty();
     queues.addMoved(List.of(message(0).toByteArray(), message(1).toByteArray()));
     assertThat(runAll()).containsExactly(0, 1);
-    pass(Duration.ofSeconds(3).toNanos());
+    expectsOlder = () -> false;
     assertThat(runAll()).containsExactly(10, 11);
 
     queues.addMoved(List.of(message(2).toByteArray()));
     assertThat(Objects.requireNonNull(buffer.poll()).isOutdated()).isTrue();
+  }
+
+  @Test
+  void theLastMovedMessageRunsFirstIfItComesJustAsTheWaitEnds() {
+    next = 10;
+    arrive(1, false);
+    expectsOlder =
+        () -> {
+          expectsOlder = () -> false;
+          try {
+            queues.addMoved(List.of(message(0).toByteArray()));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return false;
+        };
+    assertThat(runAll()).containsExactly(0, 10);
   }
 
   @Test
