@@ -118,8 +118,8 @@ final class SiteListCommand implements Callable<Integer> {
             "DATA THIS MONTH",
             "PROBLEMS");
     for (SiteTotals site : page.select(sites)) {
-      int present = site.getDetails().getPresent();
       SiteDetails details = site.getDetails();
+      int present = details.getPresent();
       table.row(
           site.getSite(),
           present == 0 ? "away" : present < site.getNodes() ? "degraded" : "whole",
@@ -127,7 +127,7 @@ final class SiteListCommand implements Callable<Integer> {
           present > 0 ? "now" : describeLastContact(details),
           String.join(", ", details.getReleasesList()),
           describeModels(details),
-          site.hasDetails() ? describeData(details) : "",
+          describeData(details),
           Names.some(kindsAt.apply(site), MAX_NAMES));
     }
     table.print(out);
