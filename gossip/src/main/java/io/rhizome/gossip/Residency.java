@@ -14,10 +14,7 @@ public record Residency(String model, long version, String manifest, State state
   public enum State {
     /** On disk and verified. Peers may fetch it, but it serves no requests. */
     STORED,
-    /**
-     * Unloaded to free memory, and reloaded from disk on the next request. Older releases see it as
-     * {@link #READY}.
-     */
+    /** Unloaded to free memory, and reloaded from disk on the next request. */
     EVICTED,
     /** Loaded and warm: requests may be sent here. */
     READY;

@@ -167,6 +167,22 @@ class ArchitectureTest {
           .should()
           .beFreeOfCycles();
 
+  /**
+   * The next release deletes the packages {@code previous}, and the compiler finds their callers.
+   */
+  @ArchTest
+  static final ArchRule keepsWhatTheLastReleaseNeedsInThePackagesPrevious =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("..previous")
+          .should()
+          .accessTargetWhere(
+              uses("io.rhizome.gossip.Member", "protocol")
+                  .or(
+                      uses(
+                          "io.rhizome.(mesh.)?v1..*",
+                          "[gs]et(Takes(Origins|NoFarNodes|Handovers)|RanksDuties|ProxiedNeedKeys)")));
+
   @ArchTest
   static final ArchRule keepsFeaturesInTheirLayer =
       classes()

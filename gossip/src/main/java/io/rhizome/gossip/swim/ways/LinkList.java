@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The neighbours that a member announces. The list is one of its labels, so it is signed, and nodes
- * of 0.5 pass it on. The label is Base64 of one byte of flags and eight bytes for each link.
+ * The neighbours that a member announces. The list is one of its labels, so it is signed. The label
+ * is Base64 of one byte of flags and eight bytes for each link.
  *
  * @param need the reason for which the member asks others for their lists
  * @param partial true if it has more neighbours than fit, and so accepts links that others list

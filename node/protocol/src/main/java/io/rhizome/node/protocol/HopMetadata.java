@@ -60,7 +60,7 @@ public record HopMetadata(
 
   /**
    * The priority of a request that no client waits for, and that nodes leave out of their
-   * statistics. Older nodes read it as the lowest class.
+   * statistics.
    */
   public static final int UNCOUNTED = 255;
 

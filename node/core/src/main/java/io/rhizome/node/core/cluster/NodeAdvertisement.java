@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * labels and models. Thread-safe.
  */
 public final class NodeAdvertisement {
-  /** The label with the number of the release that a node runs. Release 0.5 lacks it. */
+  /** The label with the number of the release that a node runs. */
   public static final String VERSION_LABEL = "rhizome.version";
 
   private static final String DRAINED = "drained";

@@ -128,7 +128,7 @@ public final class EngineResidency {
 
   /**
    * Marks an advertisement as that of a model which its engine cannot serve now. The digest
-   * changes, because older nodes leave an engine to any node that advertises the same digest.
+   * changes, so that no peer leaves the engine to this node.
    */
   public static Residency asAway(Residency held) {
     return new Residency(

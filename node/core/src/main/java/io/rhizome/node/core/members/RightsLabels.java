@@ -34,7 +34,7 @@ public final class RightsLabels {
     }
   }
 
-  /** Reads the rights of a listed node. A list from release 0.4 names no limits. */
+  /** Reads the rights of a listed node. */
   public static NodeRights read(NodeInfo node) {
     return new NodeRights(
         Vote.of(node.getLabelsOrDefault(VOTE, Vote.YES.text())),

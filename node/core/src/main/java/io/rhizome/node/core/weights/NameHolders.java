@@ -15,7 +15,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -31,7 +30,12 @@ public final class NameHolders {
 
   private final SortedMap<NodeId, Holder> holders = new TreeMap<>();
 
-  /** One advertisement. Nodes of release 0.6 do not refuse other weights. */
+  /**
+   * One advertisement.
+   *
+   * @param refuses false unless the node is known to refuse requests that are meant for other
+   *     weights
+   */
   private record Holder(
       ModelOrigin origin,
       boolean serving,
@@ -97,24 +101,10 @@ public final class NameHolders {
                     && weights.equals(holder.origin().weights()));
   }
 
-  /**
-   * Returns the weights that would have a name in place of these, had their holder claimed it. A
-   * node of release 0.6 claims nothing.
-   *
-   * @param origins those of all holders, this node included
-   */
-  public Optional<Weights> unclaimedInPlaceOf(Weights weights, List<ModelOrigin> origins) {
-    return NameWeights.firstChoiceInPlaceOf(
-            weights,
-            origins.stream()
-                .filter(
-                    each -> NameWeights.kindOf(each.weights()).equals(NameWeights.kindOf(weights)))
-                .toList())
-        .filter(
-            first ->
-                holders.values().stream()
-                    .anyMatch(
-                        holder -> !holder.refuses() && first.equals(holder.origin().weights())));
+  /** Returns whether these weights have a holder that neither claims names nor refuses requests. */
+  public boolean hasHolderThatClaimsNothing(Weights weights) {
+    return holders.values().stream()
+        .anyMatch(holder -> !holder.refuses() && weights.equals(holder.origin().weights()));
   }
 
   public boolean isServing(NodeId node) {

@@ -57,7 +57,7 @@ public final class NameWeights {
     vectors = byKind.remove(VECTORS);
   }
 
-  static String kindOf(@Nullable Weights weights) {
+  public static String kindOf(@Nullable Weights weights) {
     return weights == null ? OTHER : weights.source().label();
   }
 
@@ -106,7 +106,7 @@ public final class NameWeights {
 
   /**
    * Returns whether weights may make embeddings without a comparison of their vectors: at the
-   * name's first embedding, and at a holder of release 0.6.
+   * name's first embedding, and at a holder that compares none.
    *
    * @param holders the origins at all holders, which decide while the name is not claimed
    */
@@ -126,7 +126,8 @@ public final class NameWeights {
   }
 
   /** Returns the weights that {@link #isFirstChoice} prefers to these. */
-  static Optional<Weights> firstChoiceInPlaceOf(Weights weights, Collection<ModelOrigin> holders) {
+  public static Optional<Weights> firstChoiceInPlaceOf(
+      Weights weights, Collection<ModelOrigin> holders) {
     Map<Weights, List<ModelOrigin>> rivals =
         holders.stream()
             .filter(

@@ -10,6 +10,7 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
+import io.rhizome.node.core.previous.PreviousHolders;
 import io.rhizome.node.core.weights.KeptWeights;
 import io.rhizome.node.core.weights.NameHolders;
 import io.rhizome.node.core.weights.NameWeights;
@@ -309,7 +310,7 @@ final class EngineWeights {
     NameWeights kept = of(own.name());
     return kept.forKindOf(weights).isPresent()
         ? kept.inPlaceOf(weights)
-        : peers(own.name()).unclaimedInPlaceOf(weights, holders(own.name()).all());
+        : PreviousHolders.unclaimedInPlaceOf(weights, peers(own.name()), holders(own.name()).all());
   }
 
   /** Says how a model's vectors differ from its name's; empty if they are not known to. */

@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param tolerance the difference that a score may have, such as 0.001
  */
 public record Example(List<Tensor> inputs, List<Tensor> outputs, double tolerance) {
-  /** The name of the example among a model's signed files. Nodes of release 0.4 do not read it. */
+  /** The name of the example among a model's signed files. */
   public static final String FILE = "example.json";
 
   /** Bounds the signed file, which each node fetches and reads into its heap. */

@@ -18,7 +18,7 @@ import java.util.List;
  * @param classes the labels, in the order of the probabilities
  */
 public record TableSchema(boolean matrix, List<TableColumn> columns, List<Object> classes) {
-  /** The name among a model's signed files. Nodes of release 0.5 do not read it. */
+  /** The name among a model's signed files. */
   public static final String FILE = "rhizome-table.json";
 
   /** Each holder reads the file into its heap. */

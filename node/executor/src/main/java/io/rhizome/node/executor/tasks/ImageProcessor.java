@@ -29,10 +29,7 @@ final class ImageProcessor {
   private static final int CHANNELS = 3;
   private static final String SIZE = "size";
 
-  /**
-   * The size in the file of a converted timm model. A node of release 0.4 does not know timm's
-   * crop. It finds no {@code size} and refuses the model, where it would else squash the images.
-   */
+  /** The size in the file of a converted timm model. */
   private static final String TIMM_SIZE = "timm_size";
 
   private static final String CROP_SHARE = "crop_pct";

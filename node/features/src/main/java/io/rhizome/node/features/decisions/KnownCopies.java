@@ -3,11 +3,11 @@ package io.rhizome.node.features.decisions;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.node.core.decisions.Copies;
 import io.rhizome.node.core.decisions.Copies.Copy;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.members.Sighting;
+import io.rhizome.node.core.previous.PreviousHolders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,9 +65,7 @@ final class KnownCopies implements Supplier<Map<String, Copies>> {
                 : Copies.Where.OTHER_SITE;
         boolean paused = labels.containsKey("paused");
         if (last.presence().isPresent()) {
-          boolean silent =
-              !node.members().far().isUnfollowed(last.id())
-                  && view.member(last.id()).filter(PreviousMembers::lacksDecisions).isPresent();
+          boolean silent = PreviousHolders.isSilent(last.id(), view, node.members().far());
           all.add(new Holder(last.state().models(), where, true, paused, silent));
         }
         all.add(new Holder(last.modelsAway(), where, false, paused, false));

@@ -35,11 +35,11 @@ final class SiteSummary {
                         : held.getOwnName())
             .distinct()
             .toList();
-    // A node without an address was never seen.
+    // A node that was never seen has no release.
     List<String> releases =
         shown.stream()
-            .filter(node -> !node.getMeshAddress().isEmpty())
-            .map(node -> node.getLabelsOrDefault(NodeAdvertisement.VERSION_LABEL, "<0.6"))
+            .map(node -> node.getLabelsOrDefault(NodeAdvertisement.VERSION_LABEL, ""))
+            .filter(release -> !release.isEmpty())
             .distinct()
             .sorted()
             .limit(MAX_NAMES)

@@ -312,7 +312,7 @@ final class CopyWithdrawal {
             });
   }
 
-  /** Collects the answers of peers. A peer that fails counts as lost, or as an older release. */
+  /** Collects the answers of peers. A peer that fails counts as lost. */
   private static <T> CompletableFuture<List<T>> answers(List<CompletableFuture<T>> calls) {
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
         .handle(

@@ -74,7 +74,7 @@ final class SightingInquiry {
             .thenAccept(this::adopt)
             .exceptionally(
                 failure -> {
-                  // The peer may be starting, or of an earlier release. Another is asked next.
+                  // The peer may be starting. Another is asked next.
                   log.debug("{} gave no sightings", peer.get().shortName(), failure);
                   return null;
                 });

@@ -54,8 +54,7 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
         .whenComplete(
             (done, error) -> {
               if (error != null) {
-                // The peer is unreachable or runs an older release. A later exchange carries
-                // the counts.
+                // The peer is unreachable. A later exchange carries the counts.
                 log.debug("cannot exchange link usage: {}", error.toString());
               }
             });

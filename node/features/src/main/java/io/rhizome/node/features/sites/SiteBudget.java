@@ -156,8 +156,7 @@ final class SiteBudget {
       case "overview", "reports" ->
           "close the consoles and scripts that watch this site, or let them ask less often";
       case "connections", "keepalive" -> "check whether the link or its NAT drops connections";
-      default ->
-          "upgrade nodes of earlier releases; `rhizome node ls --links` shows the traffic of each node";
+      default -> "`rhizome node ls --links` shows the traffic of each node";
     };
   }
 }

@@ -110,7 +110,7 @@ final class WayEnds {
           ? new End(
               member.id(),
               "it lists no links, and no neighbour of this node reaches it",
-              "check its links; if it runs release 0.5, upgrade it")
+              "check its links")
           : null;
     }
     NodeId gap =

@@ -73,17 +73,9 @@ final class UpgradeReports {
               .setWave(waves.number(waves.of(host.site()), hasRest))
               .setPresent(host.present())
               .setStage(host.stage().name())
-              .setDetail(
-                  waits ? obstacle(host, hosts, firstTrial, document) : detail(node, document)));
+              .setDetail(waits ? obstacle(host, hosts, firstTrial, document) : node.detail()));
     }
     return status;
-  }
-
-  private static String detail(MeshSurvey.Described node, UpgradeDocument document) {
-    boolean silent = node.host().present() && node.host().stage() == Stage.UNKNOWN;
-    return silent && document.window() != null
-        ? "if it runs release 0.5, it follows only an upgrade without a window"
-        : node.detail();
   }
 
   private static String obstacle(

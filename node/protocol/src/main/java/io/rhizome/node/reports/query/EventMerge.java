@@ -44,7 +44,7 @@ final class EventMerge {
       observers.add(first.getObserver());
     }
 
-    /** A record that names no absence, such as one of release 0.4, fits any. */
+    /** A record that names no absence fits any. */
     boolean fits(MeshEvent event) {
       long absence = listed.getAbsence();
       return absence == event.getAbsence() || absence == 0 || event.getAbsence() == 0;

@@ -141,7 +141,7 @@ public final class EngineDetails {
                 .listEngineModels(
                     node, ListEngineModelsRequest.newBuilder().setDigest(list.getDigest()).build())
                 .thenAccept(next -> list = next.getDigest().equals(list.getDigest()) ? list : next)
-                // The models of a silent or older node are listed with what is known of them.
+                // The models of a silent node are listed with what is known of them.
                 .exceptionally(failure -> null);
         query = new Query(now, ended, runtime.completeOnTimeout(ended.copy(), null, WAIT));
       }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The part of an operator's revocation that names which of the key's signatures stay valid. It
- * travels in the revocation, so no node learns one without the other. Release 0.5 ignores it.
+ * travels in the revocation, so no node learns one without the other.
  *
  * @param key the revoked key, with which its signatures are still verified
  * @param heir the operator who vouches for them

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of a member. Its alive record has one, which is all that nodes of 0.4 use. A label
- * lists the others, the best first, and they have the same ports.
+ * The addresses of a member. Its alive record has one. A label lists the others, the best first,
+ * and they have the same ports.
  */
 public final class MemberAddresses {
   /** The label with the further addresses of a machine, as literals with commas between. */

@@ -11,6 +11,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.previous.PreviousAnswers;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -137,7 +138,7 @@ final class Embeddings implements TaskRequest {
           "field 'dimensions' is %d, but the model's vectors have %d; ask for no more, or leave it out"
               .formatted(dimensions, size));
     }
-    TaskFields.requireFinite(vectors, output.getShape(0));
+    PreviousAnswers.requireFinite(vectors, output.getShape(0));
     return new Vectors(vectors, size, Truncation.of(response));
   }
 

@@ -12,6 +12,7 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.previous.PreviousAnswers;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Reader;
@@ -142,7 +143,7 @@ final class Reranking implements TaskRequest {
         || response.getRawOutputContents(0).size() != count * Float.BYTES) {
       throw new IOException("it has no score for each document");
     }
-    TaskFields.requireFinite(response.getRawOutputContents(0), count);
+    PreviousAnswers.requireFinite(response.getRawOutputContents(0), count);
     return new Results(
         response
             .getRawOutputContents(0)

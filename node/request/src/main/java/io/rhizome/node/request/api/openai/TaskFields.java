@@ -3,12 +3,8 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.google.protobuf.ByteString;
 import io.rhizome.node.core.engines.JsonRequestBody;
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 
@@ -40,15 +36,6 @@ final class TaskFields {
       if (json.nextToken() != JsonToken.VALUE_NULL) {
         visitor.visit(field, json);
       }
-    }
-  }
-
-  /** Fails if a row of FP32 holds NaN or an infinity, which a holder of release 0.6 passes on. */
-  static void requireFinite(ByteString floats, long rows) throws IOException {
-    try {
-      new TensorNumbers(Datatype.FP32, floats.asReadOnlyByteBuffer()).requireFinite(rows);
-    } catch (InferenceException e) {
-      throw new IOException(e.getMessage(), e);
     }
   }
 
