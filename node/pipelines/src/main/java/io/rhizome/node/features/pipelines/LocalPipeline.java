@@ -71,6 +71,9 @@ final class LocalPipeline implements AutoCloseable {
   private final SinkQueues sinks;
   private volatile @Nullable Running running;
 
+  /** Null unless this node runs queued messages that the owner cannot take. */
+  private @Nullable Running stranded;
+
   /** Null unless the pipeline reads a broker, and while its queues cannot be opened. */
   private volatile @Nullable MessageQueues messages;
 
@@ -97,7 +100,13 @@ final class LocalPipeline implements AutoCloseable {
       SourceReader reader,
       PipelineRun run,
       RecentResults recent,
-      ResultPublisher.Observers observers) {}
+      ResultPublisher.Observers observers) {
+    void close() {
+      run.close();
+      reader.close();
+      observers.states().close();
+    }
+  }
 
   /**
    * Opens the queues of earlier runs.
@@ -228,6 +237,11 @@ final class LocalPipeline implements AutoCloseable {
     return open;
   }
 
+  /** Empty unless the queues of messages are open. */
+  Optional<MessageQueues> messages() {
+    return Optional.ofNullable(messages);
+  }
+
   long queuedMessages() {
     MessageQueues open = messages;
     return open == null ? 0 : open.size();
@@ -250,6 +264,29 @@ final class LocalPipeline implements AutoCloseable {
       moveObstacle = "";
     }
     return nowNanos - unstrandedNanos;
+  }
+
+  /** Runs the stranded messages here, beside the owner, which alone keeps the retained states. */
+  void runStranded() {
+    if (stranded != null && stranded.run().isAlive()) {
+      return;
+    }
+    stopStranded();
+    try {
+      List<SinkQueue> queues = sinks.openAll();
+      stranded = run(factory.source(openMessages()), queues, ResultPublisher.Observers.none());
+      moveObstacle = "";
+    } catch (IOException e) {
+      moveObstacle = describeQueueFailure(e);
+    }
+  }
+
+  void stopStranded() {
+    if (stranded != null) {
+      stranded.close();
+      stranded = null;
+      stats.onStopped();
+    }
   }
 
   Optional<NodeId> flowingPeer(long nowNanos) {
@@ -297,38 +334,41 @@ final class LocalPipeline implements AutoCloseable {
 
   /** Returns false if the queues cannot be opened. */
   private boolean start() {
+    stopStranded();
     try {
-      RecentResults recent = new RecentResults(factory.runtime());
       List<SinkQueue> queues = sinks.openAll();
-      InputSource source = createSource();
-      ResultPublisher.Observers observers = factory.observers(spec, scene);
-      ResultPublisher publisher =
-          new ResultPublisher(
-              spec.name(),
-              factory.nodeName(),
-              Objects.requireNonNull(spec.source()),
-              queues,
-              recent,
-              observers);
-      PipelineRun run =
-          new PipelineRun(
-              spec,
-              input -> factory.startSteps(spec, input),
-              publisher,
-              Objects.requireNonNull(devices).health,
-              stats,
-              factory.runtime());
-      running =
-          new Running(
-              new SourceReader(spec.name(), source, run, stats, factory.runtime()),
-              run,
-              recent,
-              observers);
+      running = run(createSource(), queues, factory.observers(spec, scene));
       return true;
     } catch (IOException e) {
       setSourceFault(describeQueueFailure(e));
       return false;
     }
+  }
+
+  private Running run(
+      InputSource source, List<SinkQueue> queues, ResultPublisher.Observers observers) {
+    RecentResults recent = new RecentResults(factory.runtime());
+    ResultPublisher publisher =
+        new ResultPublisher(
+            spec.name(),
+            factory.nodeName(),
+            Objects.requireNonNull(spec.source()),
+            queues,
+            recent,
+            observers);
+    PipelineRun run =
+        new PipelineRun(
+            spec,
+            input -> factory.startSteps(spec, input),
+            publisher,
+            Objects.requireNonNull(devices).health,
+            stats,
+            factory.runtime());
+    return new Running(
+        new SourceReader(spec.name(), source, run, stats, factory.runtime()),
+        run,
+        recent,
+        observers);
   }
 
   private InputSource createSource() throws IOException {
@@ -355,9 +395,7 @@ final class LocalPipeline implements AutoCloseable {
     Running now = running;
     if (now != null) {
       running = null;
-      now.run().close();
-      now.reader().close();
-      now.observers().states().close();
+      now.close();
       scene.save();
       stats.onStopped();
     }
@@ -390,6 +428,7 @@ final class LocalPipeline implements AutoCloseable {
   void finishDeliveries(@Nullable PipelineSpec next) {
     Optional.ofNullable(running).ifPresent(now -> now.observers().states().removeTopics(next));
     stop();
+    stopStranded();
     long began = factory.runtime().nanos();
     while (sinks.list().stream().anyMatch(queue -> queue.size() > 0 && isFlowing(queue))
         && factory.runtime().nanos() - began < FINISH_NANOS) {
@@ -577,6 +616,7 @@ final class LocalPipeline implements AutoCloseable {
   @Override
   public void close() {
     stop();
+    stopStranded();
     sinks.close();
   }
 }

@@ -18,6 +18,7 @@ import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.features.pipelines.steps.CalledPipeline;
 import io.rhizome.node.policy.ParsedResources;
@@ -177,6 +178,10 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   boolean knowsAllQueues() {
     return !everUsed
         || (scanned && pipelines.values().stream().allMatch(LocalPipeline::hasReadQueues));
+  }
+
+  PreviousQueues previousQueues() {
+    return factory.previousQueues;
   }
 
   SetAsideQueues setAside() {

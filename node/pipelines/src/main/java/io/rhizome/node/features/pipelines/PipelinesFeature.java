@@ -6,6 +6,7 @@ import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
@@ -41,6 +42,11 @@ public final class PipelinesFeature implements Feature {
   /** Names the queued results that a proposal would leave without their sinks. Does not block. */
   public CompletableFuture<List<String>> lossesOf(Proposal proposal) {
     return survey.lossesOf(proposal);
+  }
+
+  /** The queued messages, for which a step back to release 0.6 must wait. */
+  public PreviousQueues previousQueues() {
+    return driver.previousQueues();
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.BacklogOrBuilder;
@@ -120,14 +121,23 @@ final class QueueHandover {
         : obstacles.getOrDefault(key(backlog.getPipeline(), backlog.getSink()), "");
   }
 
-  /** Begins to move the messages of a pipeline that this node does not run. Call it each round. */
+  /** Moves or runs the messages of a pipeline that this node does not own. Call it each round. */
   void moveMessages(LocalPipeline pipeline) {
     long now = node.runtime().nanos();
     boolean overdue = pipeline.strandedNanos(now) >= OWNER_WAIT.toNanos();
-    if (!pipeline.hasStrandedMessages()) {
+    String key = key(pipeline.spec.name(), BacklogLosses.OWN_MESSAGES);
+    if (!pipeline.hasStrandedMessages() || moving.contains(key)) {
+      pipeline.stopStranded();
       return;
     }
     List<NodeId> heirs = new ArrayList<>(pipeline.flowingPeer(now).stream().toList());
+    // An owner of 0.6 sends no claims to a node that is no candidate.
+    List<NodeId> owners = heirs.isEmpty() && overdue ? heirs(pipeline.spec) : heirs;
+    if (mustRunHere(pipeline.spec, owners)) {
+      pipeline.runStranded();
+      return;
+    }
+    pipeline.stopStranded();
     if (heirs.isEmpty() && !overdue) {
       return;
     }
@@ -137,9 +147,18 @@ final class QueueHandover {
       pipeline.setMoveObstacle("no node at its site is known to read the broker");
       return;
     }
-    if (moving.add(key(pipeline.spec.name(), BacklogLosses.OWN_MESSAGES))) {
-      new MessageMove(pipeline, heirs).sendBatch();
-    }
+    moving.add(key);
+    new MessageMove(pipeline, heirs).sendBatch();
+  }
+
+  /** True if no owner can take a pipeline's messages: it has left this site, or runs on 0.6. */
+  private boolean mustRunHere(PipelineSpec spec, List<NodeId> owners) {
+    MembershipView view = node.membership().get();
+    return sites.objectionToRights(spec, node.id()).isEmpty()
+        && (!sites.mayHaveRun(spec, node.id())
+            || owners.stream()
+                .flatMap(owner -> view.member(owner).stream())
+                .anyMatch(PreviousQueues::lacksQueues));
   }
 
   private static String key(String pipeline, String sink) {

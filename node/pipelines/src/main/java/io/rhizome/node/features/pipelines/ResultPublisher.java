@@ -51,7 +51,12 @@ final class ResultPublisher {
       @Nullable ObjectWatch objects,
       Consumer<SceneNotes> notes,
       RetainedStates states,
-      Consumer<Sighting> alerts) {}
+      Consumer<Sighting> alerts) {
+    /** Returns observers that do nothing. */
+    static Observers none() {
+      return new Observers("", null, notes -> {}, new RetainedStates(List.of()), seen -> {});
+    }
+  }
 
   /** Creates a publisher that only fills the queues. */
   ResultPublisher(
@@ -60,13 +65,7 @@ final class ResultPublisher {
       PipelineSpec.Origin source,
       List<SinkQueue> sinks,
       RecentResults recent) {
-    this(
-        pipeline,
-        node,
-        source,
-        sinks,
-        recent,
-        new Observers("", null, notes -> {}, new RetainedStates(List.of()), seen -> {}));
+    this(pipeline, node, source, sinks, recent, Observers.none());
   }
 
   ResultPublisher(

@@ -10,6 +10,7 @@ import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.node.features.pipelines.objects.ObjectWatch;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.features.pipelines.sinks.Outlets;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
 import io.rhizome.node.features.pipelines.sinks.StatePublisher;
@@ -19,6 +20,7 @@ import io.rhizome.node.features.pipelines.sources.InputMemory;
 import io.rhizome.node.features.pipelines.sources.InputSource;
 import io.rhizome.node.features.pipelines.sources.MessageQueues;
 import io.rhizome.node.features.pipelines.sources.MqttSource;
+import io.rhizome.node.features.pipelines.sources.QueueSource;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.sources.VideoSource;
 import io.rhizome.node.features.pipelines.steps.CalledPipeline;
@@ -46,6 +48,8 @@ final class RunFactory {
   /** The inputs of all sources get one part in this many of the heap. */
   private static final int HEAP_PARTS = 8;
 
+  final PreviousQueues previousQueues;
+
   private final PipelinesContext node;
   private final Outlets outlets;
   private final InputMemory memory;
@@ -62,6 +66,11 @@ final class RunFactory {
     this.pipelines = pipelines;
     this.alerts = alerts;
     this.node = node;
+    previousQueues =
+        new PreviousQueues(
+            () ->
+                pipelines.get().values().stream().flatMap(one -> one.messages().stream()).toList(),
+            node.runtime()::nanos);
     Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
     outlets = new Outlets(nodeName(), brokers, node.outbound(), node.secrets(), node.runtime());
     memory =
@@ -108,9 +117,14 @@ final class RunFactory {
         queueDirectory().resolve(spec.name()),
         spec.sinks().size(),
         MessageQueues.MAX_BYTES,
-        () -> sites.objectionToData(spec, pipelines.get(), node.id()),
+        () ->
+            sites
+                .objectionToData(spec, pipelines.get(), node.id())
+                .map(rule -> "policy keeps its data off this node's disk: " + rule)
+                .or(previousQueues::objection),
         formerOwners::areAwaited,
-        runtime()::nanos);
+        runtime()::nanos,
+        runtime().wallMillis());
   }
 
   PinKeeper pin(PipelineSpec spec) {
@@ -181,6 +195,10 @@ final class RunFactory {
   InputSource source(
       PipelineSpec spec, PipelineSpec.Subscription topic, MqttSource.Session session) {
     return new MqttSource(identityOf(spec), topic, outlets.brokers(), session, memory, runtime());
+  }
+
+  InputSource source(MessageQueues queues) {
+    return new QueueSource(queues, memory, runtime());
   }
 
   InputSource source(PipelineSpec spec, PipelineSpec.Video video, CameraPins pins) {

@@ -3,6 +3,7 @@ package io.rhizome.node.features.pipelines.sinks;
 
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.sources.MessageQueues;
 import io.rhizome.store.FileTrees;
 import io.rhizome.v1.Backlog;
 import java.io.IOException;
@@ -40,6 +41,7 @@ public final class SetAsideQueues {
       if (pipeline.readsBroker()) {
         inUse.add(directoryOf(pipeline.name(), BacklogLosses.OWN_MESSAGES));
         inUse.add(directoryOf(pipeline.name(), BacklogLosses.MOVED_MESSAGES));
+        inUse.add(directoryOf(pipeline.name(), MessageQueues.IN_USE));
       }
     }
     List<Backlog> found = new ArrayList<>();

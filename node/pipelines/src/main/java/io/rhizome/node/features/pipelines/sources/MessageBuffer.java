@@ -266,7 +266,8 @@ final class MessageBuffer {
     QueuedMessage message = parse(entry.content());
     storedMemory.holdAnyway(bytes);
     long timeMillis = message.getTimeMillis();
-    boolean late = cursor.equals(moved) && timeMillis < newestMillis;
+    boolean late =
+        (cursor.equals(moved) && timeMillis < newestMillis) || queues.wasSetAside(timeMillis);
     newestMillis = cursor.equals(own) ? timeMillis : newestMillis;
     long ageMillis = Math.max(0, wallMillis.getAsLong() - timeMillis);
     return toInput(

@@ -3,9 +3,11 @@ package io.rhizome.node.features.pipelines.sources;
 
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.queue.QueueLosses;
+import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.store.DiskReserve;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -24,6 +26,12 @@ public final class MessageQueues {
   /** The bound of each queue: about two million sensor readings. */
   public static final long MAX_BYTES = 256 << 20;
 
+  /**
+   * An empty directory beside the queues. A node that sets them aside deletes it as an empty queue,
+   * as does release 0.6.
+   */
+  public static final String IN_USE = "_in-use";
+
   /** A result has up to this much besides the snapshot of its message. */
   private static final long RESULT_BYTES = 1 << 20;
 
@@ -40,6 +48,11 @@ public final class MessageQueues {
   private final LongSupplier nanos;
   private final DiskReserve reserve;
   private final int sinks;
+  private final Path inUse;
+
+  /** The messages that arrived before this time of day had been set aside. */
+  private volatile long setAsideMillis;
+
   private final AtomicLong largestBytes = new AtomicLong();
 
   /** The reason why messages neither reach the disk nor leave it; empty if there is none. */
@@ -50,7 +63,7 @@ public final class MessageQueues {
    *
    * @param directory the pipeline's directory, which has the queues of its sinks too
    * @param sinks the number of those queues
-   * @param objection returns the rule of policy that keeps the pipeline's data from this node
+   * @param objection returns the reason why no message may be queued now, if there is one
    * @param expectsOlder returns true while a former owner may still move messages here
    */
   public MessageQueues(
@@ -59,12 +72,15 @@ public final class MessageQueues {
       long maxBytes,
       Supplier<Optional<String>> objection,
       BooleanSupplier expectsOlder,
-      LongSupplier nanos)
+      LongSupplier nanos,
+      long wallMillis)
       throws IOException {
     own = open(directory.resolve(BacklogLosses.OWN_MESSAGES), maxBytes);
     moved = open(directory.resolve(BacklogLosses.MOVED_MESSAGES), maxBytes);
     losses = new QueueLosses("messages", own, moved);
     reserve = DiskReserve.of(directory);
+    inUse = directory.resolve(IN_USE);
+    setAsideMillis = size() > 0 && !Files.isDirectory(inUse) ? wallMillis : Long.MIN_VALUE;
     this.sinks = sinks;
     this.objection = objection;
     this.nanos = nanos;
@@ -92,8 +108,7 @@ public final class MessageQueues {
 
   /** Forces a former owner's messages to disk, or throws and keeps none. Blocks. */
   public void addMoved(List<byte[]> records) throws IOException {
-    requireRoomForResults(records);
-    moved.append(records);
+    var unused = add(moved, records);
   }
 
   boolean expectsOlder() {
@@ -102,12 +117,30 @@ public final class MessageQueues {
 
   /** Forces messages to disk, and returns the sequence number of the first. Blocks. */
   long addOwn(List<byte[]> records) throws IOException {
-    Optional<String> rule = objection.get();
-    if (rule.isPresent()) {
-      throw new IOException("policy keeps its data off this node's disk: " + rule.get());
+    return add(own, records);
+  }
+
+  private synchronized long add(DiskQueue queue, List<byte[]> records) throws IOException {
+    Optional<String> reason = objection.get();
+    if (reason.isPresent()) {
+      throw new IOException(reason.get());
     }
     requireRoomForResults(records);
-    return own.append(records);
+    if (size() == 0) {
+      PrivateDirectory.create(inUse);
+      setAsideMillis = Long.MIN_VALUE;
+    }
+    return queue.append(records);
+  }
+
+  /** True if no message waits, once a write that is under way has ended. Blocks. */
+  public synchronized boolean isEmptyAfterWrites() {
+    return size() == 0;
+  }
+
+  /** True if a message of this time had been set aside, so that newer ones may have run. */
+  boolean wasSetAside(long timeMillis) {
+    return timeMillis < setAsideMillis;
   }
 
   /** Messages that filled the disk could never leave it, because their results would not fit. */

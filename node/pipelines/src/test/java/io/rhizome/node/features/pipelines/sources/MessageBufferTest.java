@@ -2,10 +2,13 @@
 package io.rhizome.node.features.pipelines.sources;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.QueuedMessage;
 import io.rhizome.node.core.resources.BacklogLosses;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
+import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class MessageBufferTest {
   private static final long BOUND = 64 << 10;
 
-  @TempDir Path directory;
+  @TempDir Path pipelines;
+
+  private Path directory;
 
   private final List<Integer> acknowledged = new ArrayList<>();
   private Optional<String> rule = Optional.empty();
@@ -37,12 +42,24 @@ final class MessageBufferTest {
   private long nanos;
   private int next;
   private int dropped;
+  private final PreviousQueues previous = new PreviousQueues(() -> List.of(queues), () -> nanos);
 
   @BeforeEach
-  void open() throws IOException {
+  void create() throws IOException {
+    directory = Files.createDirectory(pipelines.resolve("door"));
+    open();
+  }
+
+  private void open() throws IOException {
     queues =
         new MessageQueues(
-            directory, 1, BOUND, () -> rule, () -> expectsOlder.getAsBoolean(), () -> nanos);
+            directory,
+            1,
+            BOUND,
+            () -> rule.or(previous::objection),
+            () -> expectsOlder.getAsBoolean(),
+            () -> nanos,
+            next);
     InputMemory.Share memory = new InputMemory(8 << 20, 1 << 20).newShare();
     buffer = new MessageBuffer(queues, memory, () -> dropped++, () -> nanos, () -> 0);
   }
@@ -201,6 +218,43 @@ final class MessageBufferTest {
           return false;
         };
     assertThat(runAll()).containsExactly(0, 10);
+  }
+
+  @Test
+  void theQueuesAreSealedOnlyWhenEmptyAndThenLeaveMessagesToTheBroker() {
+    arrive(2, false);
+    pass(MessageBuffer.PATIENCE_NANOS);
+    assertThat(previous.sealIfEmpty()).isFalse();
+    assertThat(previous.objection()).isEmpty();
+    assertThat(runAll()).containsExactly(0, 1);
+
+    assertThat(previous.sealIfEmpty()).isTrue();
+    arrive(20, false);
+    pass(MessageBuffer.PATIENCE_NANOS);
+    assertThatThrownBy(() -> queues.addMoved(List.of(message(0).toByteArray())))
+        .hasMessageContaining("going back");
+    assertThat(queues.size()).isZero();
+    assertThat(acknowledged).containsExactly(0, 1);
+
+    pass(Duration.ofMinutes(1).toNanos());
+    assertThat(queues.size()).as("the node has stayed after all").isEqualTo(20);
+  }
+
+  @Test
+  void messagesThatWereSetAsideAreLateAndThoseAfterThemAreNot() throws IOException {
+    arrive(2, false);
+    pass(MessageBuffer.PATIENCE_NANOS);
+    open();
+    assertThat(Objects.requireNonNull(buffer.poll()).isOutdated()).as("a restart").isFalse();
+
+    new SetAsideQueues(pipelines).scan(List.of());
+    open();
+    arrive(1, false);
+    List<Boolean> late = new ArrayList<>();
+    for (SourceInput input = buffer.poll(); input != null; input = buffer.poll()) {
+      late.add(input.isOutdated());
+    }
+    assertThat(late).containsExactly(true, true, false);
   }
 
   @Test

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.previous;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.node.features.pipelines.sources.MessageQueues;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps queued messages away from release 0.6, which does not run them. A node goes back to it only
+ * with empty queues, and seals them first, so that none is queued while it stops. Thread-safe.
+ */
+public final class PreviousQueues {
+  /** A node stops well within this time. If it stays after all, the seal ends by itself. */
+  static final long SEAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final Supplier<List<MessageQueues>> queues;
+  private final LongSupplier nanos;
+  private volatile long sealedUntilNanos;
+
+  /** Takes the queues of all pipelines, each of which must obey {@link #objection}. */
+  public PreviousQueues(Supplier<List<MessageQueues>> queues, LongSupplier nanos) {
+    this.queues = queues;
+    this.nanos = nanos;
+    sealedUntilNanos = nanos.getAsLong();
+  }
+
+  /** True if a member takes no queued messages from a former owner. */
+  public static boolean lacksQueues(Member member) {
+    return member.protocol() < Member.PROTOCOL;
+  }
+
+  /** Does not block. */
+  public boolean areEmpty() {
+    return queues.get().stream().allMatch(queue -> queue.size() == 0);
+  }
+
+  /** Lets the queues take no more messages if all are empty, and else returns false. Blocks. */
+  public boolean sealIfEmpty() {
+    if (!areEmpty()) {
+      return false;
+    }
+    sealedUntilNanos = nanos.getAsLong() + SEAL_NANOS;
+    boolean empty = queues.get().stream().allMatch(MessageQueues::isEmptyAfterWrites);
+    if (!empty) {
+      sealedUntilNanos = nanos.getAsLong();
+    }
+    return empty;
+  }
+
+  /** Returns why the queues take no messages now. Does not block. */
+  public Optional<String> objection() {
+    return nanos.getAsLong() - sealedUntilNanos < 0
+        ? Optional.of("the node is going back to an earlier release")
+        : Optional.empty();
+  }
+}
