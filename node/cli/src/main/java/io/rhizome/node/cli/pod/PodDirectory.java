@@ -5,6 +5,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.DefaultPlacement;
+import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Pem;
@@ -75,6 +76,7 @@ record PodDirectory(Path path) {
   /** Writes the files with which the node founds a mesh of one, under a new mesh key. */
   void writeFounding(String name, SortedMap<String, String> labels, Identity operator)
       throws IOException {
+    DataStamp.markNewMesh(path);
     MeshKey.create(path.resolve(MESH_KEY));
     Files.writeString(path.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
     new Roster(

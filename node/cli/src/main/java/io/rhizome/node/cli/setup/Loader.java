@@ -12,14 +12,11 @@ import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.node.features.upgrade.ReleaseDirectory;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -75,14 +72,9 @@ record Loader(Program program, ReleaseDirectory releases, List<String> arguments
         && releases.overrides(program.installation());
   }
 
-  /** Refuses data that this release cannot read, and stamps it against older ones. */
-  void claimData() throws IOException {
-    Path data = releases.path().resolveSibling("");
-    try (InputStream in =
-        Objects.requireNonNull(Loader.class.getResourceAsStream("/" + DataStamp.RESOURCE))) {
-      new DataStamp(data)
-          .claim(Version.NUMBER, new String(in.readAllBytes(), StandardCharsets.UTF_8).strip());
-    }
+  /** Refuses data that this release cannot read. */
+  void requireReadableData() {
+    DataStamp.inspect(releases.path().resolveSibling("")).requireReadableBy(Version.NUMBER);
   }
 
   /** Prepares a restart that an operator asks for. Returns the reason against it, if any. */

@@ -6,6 +6,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.DefaultPlacement;
+import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
@@ -187,6 +188,7 @@ public final class NewMeshFiles {
       Path home = dir.resolve(nodeName(i));
       Identity identity = Identity.loadOrCreate(home.resolve("identity").resolve("node.key"));
       enrolled.add(Roster.Entry.of(names.apply(i), identity, labels(i)));
+      DataStamp.markNewMesh(home);
       DurableFiles.replacePrivate(home.resolve(NodeConfig.FILE), yaml(i));
     }
     if (onSeparateHosts()) {

@@ -217,7 +217,7 @@ public final class UpCommand implements Callable<Integer> {
   private static OwnProcess claimProcess(
       ConfigReport report, Loader loader, Path settings, Map<String, String> flags)
       throws IOException {
-    loader.claimData();
+    loader.requireReadableData();
     NodeLog kept = ProcessLog.begin(report.read().data());
     report.warnings().forEach(log::warn);
     return new OwnProcess(

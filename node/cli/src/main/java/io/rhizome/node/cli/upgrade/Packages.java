@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.upgrade;
 
-import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
@@ -49,7 +48,7 @@ final class Packages implements AutoCloseable {
       Pattern.compile("(bin|runtime)/.*|lib/(?!classes-).*|LICENSE|COMPONENTS[^/]*");
 
   /** The resource of the main jar that has {@link Release#oldestReplaceable}. */
-  static final String OLDEST_REPLACEABLE = DataStamp.RESOURCE;
+  static final String OLDEST_REPLACEABLE = "rhizome-oldest-replaceable.txt";
 
   private static final int MAX_VERSION_BYTES = 64;
 

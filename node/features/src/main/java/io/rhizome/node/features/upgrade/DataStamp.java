@@ -1,58 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
-import io.rhizome.node.base.config.DirectoryLock;
-import io.rhizome.store.DurableFiles;
-import io.rhizome.store.Housekeeping;
 import io.rhizome.store.release.Release;
+import io.rhizome.store.state.Seal;
+import io.rhizome.store.state.StateDirectory;
+import io.rhizome.store.state.StateFile;
+import io.rhizome.store.state.StateFormat;
 import io.rhizome.text.ConfigException;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The file {@code oldest-reader} in a node's directory, which names the oldest release that reads
- * all of its data. No upgrade replaces the loader, so each release checks this itself. Blocks.
+ * The state file {@code oldest-reader}, which names the oldest release that reads all of a node's
+ * data. No upgrade replaces the loader, so each release checks this itself. Release 0.6 reads only
+ * the plain copy. Blocks.
  *
- * @param data the node's directory
+ * @param directory the node's directory
  */
-public record DataStamp(Path data) {
-  /** The resource of the main jar that names the oldest reader of what that release writes. */
-  public static final String RESOURCE = "rhizome-oldest-replaceable.txt";
+public record DataStamp(StateDirectory directory) {
+  /** The oldest reader while the mesh can go back. It is the oldest release that this replaces. */
+  public static final String LAST_RELEASE = "0.6.0";
 
-  private static final String FILE = "oldest-reader";
+  /** The oldest reader after {@code rhizome upgrade finish}, and in a new mesh. */
+  public static final String THIS_RELEASE = "0.7.0";
 
   /** The oldest reader of a directory without the file. */
   private static final String UNSTAMPED = "0.5.0";
 
-  /**
-   * Refuses a release that cannot read the data, and otherwise raises the stamp.
-   *
-   * @param oldestReader the oldest release that reads what this one writes
-   */
-  public void claim(String version, String oldestReader) throws IOException {
+  private static final StateFormat<String> VERSION =
+      StateFormat.derived(StateFormat.Codec.TEXT.as(version -> version + "\n", DataStamp::parse));
+
+  /** Returns the stamp of a directory that a running node may own. It cannot be raised. */
+  public static DataStamp inspect(Path data) {
+    return new DataStamp(StateDirectory.inspect(data, Seal.PLAIN));
+  }
+
+  /** Stamps the directory of a node that founds a new mesh. */
+  public static void markNewMesh(Path data) {
+    new DataStamp(StateDirectory.open(data)).raise(THIS_RELEASE);
+  }
+
+  /** Throws a {@link ConfigException} with the remedy if a release cannot read the data. */
+  public void requireReadableBy(String version) {
     if (!allows(version)) {
       throw new ConfigException(
           "the data in %s needs release %s or newer, and this is %s; install a newer package"
-              .formatted(data, read(), version));
+              .formatted(directory.path(), read(), version));
     }
-    if (Release.compareVersions(oldestReader, read()) > 0 && !DirectoryLock.isHeld(data)) {
-      // A node must start on a full disk too. The next start tries again.
-      Housekeeping.attempt(
-          () -> DurableFiles.replacePrivate(data.resolve(FILE), oldestReader + "\n"));
+  }
+
+  /** Shuts out the releases before a version. On a full disk, the new stamp waits in memory. */
+  public void raise(String oldestReader) {
+    if (Release.compareVersions(oldestReader, read()) > 0) {
+      file().writeEventually(oldestReader);
     }
   }
 
   /** True if a release reads the data. {@code 0.6.0-rc1} counts as {@code 0.6.0}. */
-  boolean allows(String version) throws IOException {
+  boolean allows(String version) {
     return Release.compareVersions(version.split("-", 2)[0], read()) >= 0;
   }
 
-  private String read() throws IOException {
-    Path file = data.resolve(FILE);
-    String text =
-        Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1).strip() : "";
-    return Release.isVersion(text) ? text : UNSTAMPED;
+  private String read() {
+    return file().read().orElse(UNSTAMPED);
+  }
+
+  private StateFile<String> file() {
+    return directory.file("oldest-reader", VERSION);
+  }
+
+  private static String parse(String text) {
+    if (!Release.isVersion(text.strip())) {
+      throw new IllegalArgumentException("the stamp is not a version");
+    }
+    return text.strip();
   }
 }

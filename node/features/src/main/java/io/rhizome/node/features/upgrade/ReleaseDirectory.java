@@ -258,8 +258,8 @@ public final class ReleaseDirectory {
   }
 
   /** True if a release of this version reads the node's data. */
-  boolean isReadableBy(String version) throws IOException {
-    return new DataStamp(path.resolveSibling("")).allows(version);
+  boolean isReadableBy(String version) {
+    return DataStamp.inspect(path.resolveSibling("")).allows(version);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
 import io.rhizome.store.Digest;
 import io.rhizome.store.release.Release;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -439,15 +440,15 @@ final class ReleaseDirectoryTest {
   @Test
   void noReleaseGetsDataThatItCannotRead() throws Exception {
     makeCurrent("0.7.0", "");
-    DataStamp stamp = new DataStamp(directory.path().resolveSibling(""));
-    stamp.claim("0.6.0", "0.5.0");
+    DataStamp stamp = new DataStamp(StateDirectory.open(directory.path().resolveSibling("")));
     assertThat(directory.canGoBack(installed)).isTrue();
 
-    stamp.claim("0.8.0", "0.7.0");
-    stamp.claim("0.7.0-rc1", "0.5.0");
+    stamp.raise("0.7.0");
+    stamp.raise("0.6.0");
 
     assertThat(directory.canGoBack(installed)).isFalse();
-    assertThatThrownBy(() -> stamp.claim("0.6.0", "0.5.0"))
+    stamp.requireReadableBy("0.7.0-rc1");
+    assertThatThrownBy(() -> stamp.requireReadableBy("0.6.0"))
         .hasMessageContaining("needs release 0.7.0 or newer, and this is 0.6.0");
   }
 
