@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param chunks in order from offset 0; empty for an empty file
  * @param prefixes for each chunk, the SHA-256 of the file up to the chunk's end. They let one pass
- *     verify both the chunks and the file. Empty if the index stems from release 0.3 or earlier.
+ *     verify both the chunks and the file. An index from a peer may lack them.
  */
 public record ChunkIndex(List<Chunk> chunks, List<Digest> prefixes) {
   private static final int ENTRY_BYTES = Integer.BYTES + Digest.BYTES;
@@ -33,9 +33,13 @@ public record ChunkIndex(List<Chunk> chunks, List<Digest> prefixes) {
     }
   }
 
-  /** Creates an index without prefix digests, which every release can parse. */
+  /** Creates an index without prefix digests. */
   public ChunkIndex(List<Chunk> chunks) {
     this(chunks, List.of());
+  }
+
+  boolean hasPrefixes() {
+    return prefixes.size() == chunks.size();
   }
 
   /** Size of the file in bytes. */

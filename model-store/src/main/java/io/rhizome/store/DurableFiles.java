@@ -186,7 +186,7 @@ public final class DurableFiles {
   }
 
   /** Durably deletes a file if it exists. */
-  static void delete(Path file) throws IOException {
+  public static void delete(Path file) throws IOException {
     if (Files.deleteIfExists(file)) {
       forceDirectory(file);
     }

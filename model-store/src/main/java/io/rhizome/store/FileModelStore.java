@@ -160,7 +160,7 @@ public final class FileModelStore {
   public ChunkIndex index(Digest digest) throws IOException {
     BlobPaths paths = paths(digest);
     Optional<ChunkIndex> known = IndexFiles.read(paths.index(), Files.size(paths.blob()));
-    if (known.isPresent()) {
+    if (known.isPresent() && known.get().hasPrefixes()) {
       return known.get();
     }
     Indexer indexer = new Indexer();

@@ -167,7 +167,7 @@ class FileModelStoreTest {
   }
 
   @Test
-  void rebuildsAMissingOrCorruptChunkIndex() throws IOException {
+  void rebuildsAMissingCorruptOrIncompleteChunkIndex() throws IOException {
     storeDigits();
     ChunkIndex index = store.index(model.digest());
     assertThat(index.chunks()).containsExactly(new Chunk(0, CONTENT.length, model.digest()));
@@ -178,6 +178,9 @@ class FileModelStoreTest {
     assertThat(store.index(model.digest())).isEqualTo(index);
     Files.delete(kept);
     assertThat(store.index(model.digest())).isEqualTo(index);
+    Files.write(kept, new ChunkIndex(index.chunks()).encode());
+    assertThat(store.index(model.digest())).isEqualTo(index);
+    assertThat(kept).hasBinaryContent(index.encode());
     assertThat(kept).hasBinaryContent(index.encode());
   }
 

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -74,17 +73,9 @@ public final class StateDirectory {
     return names;
   }
 
-  /**
-   * Makes the plain copies take precedence if a release that knows no checked copies has run since
-   * they were written. Call it before any other file is read.
-   *
-   * @param starts a counter that every release raises at each start
-   */
-  public void adoptFilesOfEarlierRelease(StateFile<Long> starts) {
-    if (starts.isPlainAhead(Comparator.naturalOrder())) {
-      disk.warn("an earlier release has run in " + path + ", so its files get new checksums");
-      disk.outdateCheckedCopies(starts.path());
-    }
+  /** Lists the checked copies of all files that share this directory's reserve. */
+  public List<Path> checkedCopies() throws IOException {
+    return disk.checkedCopies();
   }
 
   /**
@@ -124,7 +115,7 @@ public final class StateDirectory {
    */
   public List<Path> unsealedSecrets() throws IOException {
     List<Path> files = new ArrayList<>();
-    for (Path copy : disk.checkedCopies()) {
+    for (Path copy : checkedCopies()) {
       try (InputStream in = Files.newInputStream(copy)) {
         if (CheckedCopy.parse(in.readNBytes(CheckedCopy.MAX_HEADER_BYTES))
             .filter(header -> header.secret)

@@ -44,9 +44,6 @@ final class StateDisk {
   private volatile @Nullable IOException failure;
   private volatile Runnable onRetryDue = () -> {};
 
-  /** The file that shows that the checked copies are out of date, until they are deleted. */
-  private volatile @Nullable Path outdatedBy;
-
   /** The new content of a file. */
   static final class Write {
     final Path file;
@@ -77,7 +74,7 @@ final class StateDisk {
   }
 
   StoredCopies read(Path file) {
-    return new StoredCopies(file, seal, outdatedBy == null);
+    return new StoredCopies(file, seal);
   }
 
   Optional<Write> waiting(Path file) {
@@ -87,7 +84,6 @@ final class StateDisk {
   void write(Write write) throws IOException {
     synchronized (lockOf(write.file)) {
       try {
-        deleteOutdatedCopies();
         replace(write);
       } catch (IOException e) {
         onFailure(e);
@@ -245,30 +241,6 @@ final class StateDisk {
         Files.write(probe, content);
       } finally {
         Files.deleteIfExists(probe);
-      }
-    }
-  }
-
-  void outdateCheckedCopies(Path witness) {
-    outdatedBy = witness;
-  }
-
-  private void deleteOutdatedCopies() throws IOException {
-    if (outdatedBy == null) {
-      return;
-    }
-    synchronized (this) {
-      Path witness = outdatedBy;
-      if (witness != null) {
-        for (Path copy : checkedCopies()) {
-          if (!copy.equals(CheckedCopy.of(witness))) {
-            Files.delete(copy);
-            DurableFiles.forceDirectory(copy);
-          }
-        }
-        // Deleted last, so that the next start repeats what a crash has interrupted.
-        Files.deleteIfExists(CheckedCopy.of(witness));
-        outdatedBy = null;
       }
     }
   }

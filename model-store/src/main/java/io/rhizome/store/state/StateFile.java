@@ -6,16 +6,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
  * A small file that is replaced as a whole, and outlasts a power cut and damage.
  *
  * <ul>
- *   <li>The file is kept twice. {@code NAME} has the plain content, which people and earlier
- *       releases read. {@code .NAME.checked} has a version, a checksum and the content, and takes
- *       precedence.
+ *   <li>The file is kept twice. {@code NAME} has the plain content, which people read. {@code
+ *       .NAME.checked} has a version, a checksum and the content, and takes precedence.
  *   <li>A read repairs a copy that is missing or damaged from the other one. If both are
  *       unreadable, the {@link StateFormat} says what happens.
  *   <li>Both copies are on disk when {@link #write} returns. Only the node's user can read them.
@@ -138,20 +136,6 @@ public final class StateFile<T> {
   /** Deletes both copies, if they exist. */
   public void delete() throws IOException {
     disk.delete(path);
-  }
-
-  /** True if the plain copy is whole and has a higher value than the checked one. */
-  boolean isPlainAhead(Comparator<T> order) {
-    try {
-      StateFormat.Decoder<T> decoder = format.codec.decoder();
-      Optional<byte[]> plain = new StoredCopies(path, disk.seal, false).content();
-      Optional<byte[]> checked = new StoredCopies(path, disk.seal, true).content();
-      return plain.isPresent()
-          && checked.isPresent()
-          && order.compare(decoder.decode(plain.get()), decoder.decode(checked.get())) > 0;
-    } catch (IOException | IllegalArgumentException e) {
-      return false;
-    }
   }
 
   /** The path, for messages. */

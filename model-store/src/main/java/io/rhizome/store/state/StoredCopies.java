@@ -20,15 +20,11 @@ final class StoredCopies {
   private final boolean hasPlain;
   private final boolean hasChecked;
 
-  /**
-   * Reads the copies. Blocks.
-   *
-   * @param withChecked false to ignore the checked copy
-   */
-  StoredCopies(Path file, Seal seal, boolean withChecked) {
+  /** Reads the copies. Blocks. */
+  StoredCopies(Path file, Seal seal) {
     Path copy = CheckedCopy.of(file);
     hasPlain = Files.isRegularFile(file);
-    hasChecked = withChecked && Files.isRegularFile(copy);
+    hasChecked = Files.isRegularFile(copy);
     plain = hasPlain ? read(file, seal).orElse(null) : null;
     checked = hasChecked ? read(copy, seal).flatMap(CheckedCopy::parse).orElse(null) : null;
   }
@@ -49,7 +45,7 @@ final class StoredCopies {
     return hasPlain || hasChecked;
   }
 
-  /** True for the file of a release that kept no checked copies. */
+  /** True if no checksum exists, so that nothing shows the file to be damaged. */
   boolean isOnlyPlain() {
     return !hasChecked;
   }

@@ -18,16 +18,13 @@ import org.junit.jupiter.api.io.TempDir;
 class StateFileTest {
   private static final StateFormat.Codec<String> TEXT = StateFormat.Codec.TEXT;
   private static final StateFormat<String> PINS = StateFormat.reported(TEXT, "pin them again");
-  private static final StateFormat<Long> STARTS = StateFormat.fetched(StateFormat.Codec.COUNTER);
   private static final String VALUE = "digits 1\ndigits 2\n";
 
   @TempDir Path path;
   private final List<String> warnings = new ArrayList<>();
 
   private StateDirectory start() {
-    StateDirectory state = StateDirectory.open(path, Seal.PLAIN, warnings::add);
-    state.adoptFilesOfEarlierRelease(state.file("starts", STARTS));
-    return state;
+    return StateDirectory.open(path, Seal.PLAIN, warnings::add);
   }
 
   private StateFile<String> pins() {
@@ -56,7 +53,7 @@ class StateFileTest {
   }
 
   @Test
-  void keepsThePlainContentForEarlierReleasesAndGivesTheirFilesAChecksum() throws IOException {
+  void givesAPlainFileAChecksum() throws IOException {
     Files.writeString(plain(), VALUE);
 
     assertThat(pins().read()).contains(VALUE);
@@ -129,21 +126,6 @@ class StateFileTest {
     assertThat(pins().read()).isEmpty();
     assertThat(path.resolve("pins.unread")).hasContent(VALUE);
     assertThat(warnings).singleElement().asString().contains("format 2");
-  }
-
-  @Test
-  void takesThePlainFilesAfterAnEarlierReleaseHasRun() throws IOException {
-    start().file("starts", STARTS).write(5L);
-    pins().write(VALUE);
-    start().file("gone", PINS).write(VALUE);
-    Files.writeString(path.resolve("starts"), "6\n");
-    Files.writeString(plain(), "digits 1\n");
-    Files.delete(path.resolve("gone"));
-
-    start().file("starts", STARTS).write(7L);
-
-    assertThat(pins().read()).contains("digits 1\n");
-    assertThat(start().file("gone", PINS).read()).isEmpty();
   }
 
   @Test

@@ -48,6 +48,7 @@ import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.features.sites.GossipTraffic;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.migration.Migrations;
 import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -125,6 +126,7 @@ final class ClusterWiring {
     }
     identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"), seal);
     state = NodeFiles.open(config.data(), seal);
+    Migrations.run(state, seal);
     epoch = new BootEpoch(NodeFiles.starts(state));
     enrollmentFile = new EnrollmentFile(state.in("policy"));
     enrollments =

@@ -361,13 +361,12 @@ public final class PolicyCodec {
         });
   }
 
-  /** Reads {@link #encodeStored}, and files of the first release, which begin with a length. */
+  /** Reads {@link #encodeStored}. */
   public static EpochStatement storedEpoch(byte[] stored) {
-    boolean first = stored.length == 0 || stored[0] == 0;
-    if (!first && stored[0] != FORMAT) {
-      throw new IllegalArgumentException("an epoch statement of an unknown format: " + stored[0]);
+    if (stored.length == 0 || stored[0] != FORMAT) {
+      throw new IllegalArgumentException("an epoch statement of an unknown format");
     }
-    return epoch(first ? stored : Arrays.copyOfRange(stored, 1, stored.length));
+    return epoch(Arrays.copyOfRange(stored, 1, stored.length));
   }
 
   static Bytes signedBytes(EpochStatement epoch) {

@@ -135,10 +135,7 @@ class EpochsTest {
   }
 
   @Test
-  void readsAFileOfTheFirstReleaseAndRefusesOneOfALaterFormat() throws IOException {
-    saved.bytes = Optional.of(PolicyCodec.encode(signed(1, 2)));
-    assertThat(epochs().current()).contains(signed(1, 2));
-
+  void refusesAFileOfALaterFormat() {
     byte[] later = PolicyCodec.encodeStored(signed(1, 2));
     later[0] = 9;
     saved.bytes = Optional.of(later);

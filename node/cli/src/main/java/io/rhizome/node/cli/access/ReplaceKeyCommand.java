@@ -22,6 +22,7 @@ import io.rhizome.node.features.quorum.VoterDirectory;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.migration.Migrations;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.Proof;
@@ -79,7 +80,9 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
                   System.getenv())
               : DiskSeal.NONE;
       Identity old = Identity.load(keyFile, seal);
-      StateDirectory policy = NodeFiles.open(dir, seal).in("policy");
+      StateDirectory state = NodeFiles.open(dir, seal);
+      Migrations.run(state, seal);
+      StateDirectory policy = state.in("policy");
       EnrollmentFile file = new EnrollmentFile(policy);
       Enrollments known =
           file.load()

@@ -21,19 +21,14 @@ public final class NodeFiles {
 
   /** Opens the files for the holder of the directory's lock. The seal must open the node's key. */
   public static StateDirectory open(Path data, DiskSeal seal) {
-    return afterAnyRelease(StateDirectory.open(data, seal, log::warn));
+    return StateDirectory.open(data, seal, log::warn);
   }
 
   /** Opens the files for a command that changes nothing, and may run beside the node. */
   public static StateDirectory inspect(Path data, DiskSeal seal) throws IOException {
     // With the wrong key, every secret would look damaged.
     NodeSealing.requireOpens(seal, data);
-    return afterAnyRelease(StateDirectory.inspect(data, seal));
-  }
-
-  private static StateDirectory afterAnyRelease(StateDirectory state) {
-    state.adoptFilesOfEarlierRelease(starts(state));
-    return state;
+    return StateDirectory.inspect(data, seal);
   }
 
   /** The count of the node's starts, which every release keeps in the same file. */

@@ -108,7 +108,7 @@ final class EngineStore {
   /** Adds an engine that the search found, unless an operator has decided about its port. */
   synchronized boolean addFound(AttachedEngine engine) {
     int port = engine.settings.address().port();
-    // The file of an earlier release has engines, but no manual ports.
+    // An engine of the settings or the file may have this port under another host name.
     if (addressesAt(port).anyMatch(hosts::leadsToThisMachine)) {
       manualPorts.add(port);
     }

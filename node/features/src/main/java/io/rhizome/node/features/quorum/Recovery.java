@@ -62,11 +62,6 @@ record Recovery(
     return PolicyCopyFile.imageIn(policy, "recovering-" + epoch.number());
   }
 
-  /** The file of an earlier release, which did not name the epoch. */
-  private PolicyCopyFile unnumberedImage() {
-    return PolicyCopyFile.imageIn(policy, "recovering");
-  }
-
   /** Saves an epoch's initial image. */
   void prepare(EpochStatement order, PolicyImage begun) throws IOException {
     image(order).save(PolicyCodec.encode(begun));
@@ -89,7 +84,7 @@ record Recovery(
     }
     boolean finished = directory.exists() && label.equals(epochs.label());
     if (finished) {
-      deleteImages();
+      deleteImage();
     }
     boolean recovering = !finished && mine.isPresent() && unfinished(mine.get()).isPresent();
     if (!recovering
@@ -120,7 +115,7 @@ record Recovery(
 
   /** Returns the epoch's initial image if this node's recovery is unfinished. */
   Optional<PolicyImage> unfinished(EpochStatement epoch) {
-    return image(epoch).load().or(unnumberedImage()::load).map(PolicyCodec::image);
+    return image(epoch).load().map(PolicyCodec::image);
   }
 
   /** Builds the error for a failed order. */
@@ -135,13 +130,12 @@ record Recovery(
   /** Completes the recovery after the voter has committed the image. */
   void finish(String label) throws IOException {
     directory.label(label);
-    deleteImages();
+    deleteImage();
   }
 
-  private void deleteImages() throws IOException {
+  private void deleteImage() throws IOException {
     if (epochs.current().isPresent()) {
       image(epochs.current().get()).file().delete();
     }
-    unnumberedImage().file().delete();
   }
 }

@@ -12,7 +12,6 @@ import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.cluster.StoreMember.Current;
 import io.rhizome.node.jobs.cluster.StoreMember.Stage;
-import io.rhizome.store.Housekeeping;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -50,8 +49,9 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** An idle store tries to write its summary each minute, so an older fault may be over. */
   private static final long SUMMARY_FAULT_NANOS = 3 * ClosingPlan.QUIET_NANOS;
 
-  /** The pauses between attempts to clean the store, which fail while a node runs release 0.6. */
-  private static final Backoff CLEANING_MILLIS = new Backoff(15_000, TimeUnit.DAYS.toMillis(1));
+  /** The pauses between attempts to rebuild the store, which a peer that keeps its own undoes. */
+  private static final Backoff REBUILD_PAUSE_MILLIS =
+      new Backoff(15_000, TimeUnit.DAYS.toMillis(1));
 
   private final SiteNode node;
   private final StoreFiles files;
@@ -80,8 +80,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** The failure of the latest write of the summary. Only the loop sets it. */
   private volatile @Nullable WriteFault summaryFault;
 
-  /** The pause before the next attempt to clean the store. Only the loop uses it. */
-  private long cleaningMillis = CLEANING_MILLIS.first();
+  /** The pause before the next attempt to rebuild the store. Only the loop uses it. */
+  private long rebuildPauseMillis = REBUILD_PAUSE_MILLIS.first();
 
   private record WriteFault(String reason, long atNanos) {}
 
@@ -114,9 +114,6 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     this.nanoTime = nanoTime;
     this.timer = timer;
     Files.createDirectories(node.directory());
-
-    Housekeeping.attempt(files::deleteEnvironmentsAside);
-
     this.accessSinceNanos = nanoTime.getAsLong();
     this.plan =
         new ClosingPlan(node.name(), storedSummary(), node.gone().toNanos(), accessSinceNanos);
@@ -355,22 +352,22 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     if (old != null) {
       old.closeWithSite();
       log.info("jobs: the store is closed until it is needed");
-      reopenIfItHoldsSecrets();
+      reopenIfRebuildIsDue();
     }
   }
 
   /**
-   * A node that rebuilds its store gets the secrets back from any peer that keeps its own. After a
+   * A node that rebuilds its store alone gets back from its peers what it was to be rid of. After a
    * closing, all nodes start their stores anew, and so rebuild them together.
    */
-  private void reopenIfItHoldsSecrets() {
+  private void reopenIfRebuildIsDue() {
     try {
-      if (files.holdsEnvironment()) {
-        timer.schedule(Duration.ofMillis(cleaningMillis), this::use);
-        cleaningMillis = CLEANING_MILLIS.next(cleaningMillis);
+      if (files.needsRebuild()) {
+        timer.schedule(Duration.ofMillis(rebuildPauseMillis), this::use);
+        rebuildPauseMillis = REBUILD_PAUSE_MILLIS.next(rebuildPauseMillis);
       }
     } catch (IOException e) {
-      log.debug("jobs: the next opening looks for secrets in the store", e);
+      log.debug("jobs: the next opening checks whether the store needs a rebuild", e);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.node.jobs.migration.StoredEnvironment;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
 import io.rhizome.store.platform.DirectoryEntries;
@@ -14,8 +15,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Scanner;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -44,16 +43,6 @@ final class StoreFiles {
   private static final String REVISION = "revision";
   private static final String PROBE = "probe";
   private static final int PROBE_BYTES = 4096;
-
-  /**
-   * Releases 0.1 and 0.2 stored all system properties together with the environment. There are
-   * several names, because the end of a page may split one.
-   */
-  private static final Pattern OLD_PROPERTIES =
-      Pattern.compile("java[.]home|java[.]class[.]version|sun[.]boot[.]library[.]path");
-
-  /** Ignite's files of metadata have far less than this. */
-  private static final int SCANNED_BYTES = 8 << 20;
 
   private final Path directory;
   private volatile long revision;
@@ -99,8 +88,7 @@ final class StoreFiles {
 
   /**
    * Returns the name under which the store was last written, unless the node's own name has a
-   * store. A node gets another name with each new key. Release 0.4 then began an empty store beside
-   * the old one, so there may be several.
+   * store. A node gets another name with each new key.
    */
   Optional<String> formerName(String self) throws IOException {
     if (!isFounded()) {
@@ -164,61 +152,9 @@ final class StoreFiles {
     }
   }
 
-  /** Returns whether the operator has asked for a new store, or this one holds secrets. */
+  /** Returns whether the operator has asked for a new store, or a migration needs one. */
   boolean needsRebuild() throws IOException {
-    return Files.exists(directory.resolve(REBUILD)) || holdsEnvironment();
-  }
-
-  /**
-   * Returns whether the store has the environment variables of a node of release 0.1 or 0.2. Ignite
-   * keeps them with the baseline, passes them to each node that joins, and never erases a page.
-   */
-  boolean holdsEnvironment() throws IOException {
-    return holdsEnvironment(ignite());
-  }
-
-  private static boolean holdsEnvironment(Path store) throws IOException {
-    for (Path folder : metastoragesOf(store)) {
-      for (Path file : list(folder, "*.bin")) {
-        try (Scanner pages = new Scanner(file, StandardCharsets.ISO_8859_1)) {
-          // The horizon bounds the scanner's buffer.
-          if (pages.findWithinHorizon(OLD_PROPERTIES, SCANNED_BYTES) != null) {
-            return true;
-          }
-        }
-      }
-    }
-    return false;
-  }
-
-  private static List<Path> metastoragesOf(Path store) throws IOException {
-    return list(store.resolve("db"), "*").stream()
-        .map(node -> node.resolve("metastorage"))
-        .filter(Files::isDirectory)
-        .toList();
-  }
-
-  /** Deletes the environment variables in the stores that are set aside. */
-  void deleteEnvironmentsAside() throws IOException {
-    for (Path store : startingWith(ASIDE)) {
-      if (carried().isEmpty() && holdsEnvironment(store)) {
-        deleteEnvironment(store);
-        FileTrees.delete(store);
-      }
-    }
-    for (Path store : startingWith(DAMAGED)) {
-      if (holdsEnvironment(store)) {
-        deleteEnvironment(store);
-      }
-    }
-  }
-
-  /** Deletes the log first, so that a crash leaves what {@link #holdsEnvironment} finds. */
-  private static void deleteEnvironment(Path store) throws IOException {
-    FileTrees.delete(store.resolve("wal"));
-    for (Path folder : metastoragesOf(store)) {
-      FileTrees.delete(folder);
-    }
+    return Files.exists(directory.resolve(REBUILD)) || StoredEnvironment.isIn(ignite());
   }
 
   void clearRebuildRequest() throws IOException {

@@ -8,6 +8,7 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.cluster.SitePlan.Action;
 import io.rhizome.node.jobs.cluster.SitePlan.Kind;
+import io.rhizome.node.jobs.migration.StoredEnvironment;
 import io.rhizome.store.Housekeeping;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -220,7 +221,7 @@ final class StoreMember implements AutoCloseable {
               Optional.of(status),
               StoreFault.STARTING);
       importPending = !importResults(now, store);
-      Housekeeping.attempt(files::deleteEnvironmentsAside);
+      Housekeeping.attempt(() -> StoredEnvironment.deleteFromStoresAside(node.directory()));
     }
     Stage stage = store == null ? Stage.STARTING : Stage.SERVING;
     current = new Current(stage, store, site(status), Optional.of(status), StoreFault.STARTING);
@@ -247,7 +248,7 @@ final class StoreMember implements AutoCloseable {
     if (files.needsRebuild()) {
       if (files.isFounded()) {
         log.info(
-            "jobs: the store is rebuilt, on request or to remove the variables of release 0.2");
+            "jobs: the store is rebuilt, on request or to remove the secrets of an earlier release");
         salvage(node.name());
       } else {
         files.clearRebuildRequest();

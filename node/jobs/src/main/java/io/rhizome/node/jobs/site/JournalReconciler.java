@@ -180,7 +180,7 @@ public final class JournalReconciler implements AutoCloseable {
     }
   }
 
-  /** Release 0.4 closed its store without journalling cancellations. */
+  /** The journal may lack a cancellation, as after a full disk. */
   private void recordIfCancelled(JobStatus status) {
     Job job = status.job();
     Cancellations cancellations = context.journal().cancellations();

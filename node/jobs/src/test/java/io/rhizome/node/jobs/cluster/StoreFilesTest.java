@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.jobs.migration.StoredEnvironment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,10 +71,10 @@ final class StoreFilesTest {
     assertThat(files.needsRebuild()).isTrue();
     Path export = Files.createFile(files.newCarried(3));
 
-    files.deleteEnvironmentsAside();
+    StoredEnvironment.deleteFromStoresAside(directory);
     assertThat(directory.resolve("ignite-aside-1")).exists();
     Files.delete(export);
-    files.deleteEnvironmentsAside();
+    StoredEnvironment.deleteFromStoresAside(directory);
 
     assertThat(directory.resolve("ignite-aside-1")).doesNotExist();
     assertThat(directory.resolve("ignite-damaged-2/db/a/cache-results")).exists();

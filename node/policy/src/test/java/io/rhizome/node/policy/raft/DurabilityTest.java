@@ -34,7 +34,6 @@ import io.rhizome.node.policy.raft.guards.DurableAppendGuard;
 import io.rhizome.node.policy.raft.guards.LogTruncationGuard;
 import io.rhizome.node.policy.raft.guards.RaftDispatcher;
 import io.rhizome.node.policy.raft.guards.StaleCommitGuard;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -273,17 +272,6 @@ class DurabilityTest {
     assertThat(again.claim(3, second)).isFalse();
     assertThat(again.claim(4, first)).isTrue();
     assertThat(again.claim(5, second)).isTrue();
-  }
-
-  @Test
-  void aVoteOfTheFirstReleaseCounts(@TempDir Path directory) throws Exception {
-    NodeId voted = Voters.node(1);
-    Files.writeString(directory.resolve("votes"), "4 " + voted);
-
-    VoteFile votes = new VoteFile(directory.resolve("votes"), failure);
-
-    assertThat(votes.claim(4, Voters.node(2))).isFalse();
-    assertThat(votes.claim(4, voted)).isTrue();
   }
 
   @Test

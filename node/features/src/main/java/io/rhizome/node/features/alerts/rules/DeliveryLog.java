@@ -51,10 +51,6 @@ public final class DeliveryLog {
   public DeliveryLog(NodeId self, AlertState saved) {
     this.self = ByteString.copyFrom(self.bytes());
     merge(saved.getDeliveriesList());
-    // Release 0.3 did not note the sender, so each of its open deliveries may be this node's.
-    saved.getDeliveriesList().stream()
-        .filter(delivery -> !delivery.getResolved() && delivery.getSender().isEmpty())
-        .forEach(delivery -> put(owed, delivery));
     saved.getOwedList().forEach(delivery -> put(owed, delivery));
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.features.alerts.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.protobuf.ByteString;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
@@ -45,7 +46,11 @@ final class DeliveryLogTest {
   private static DeliveryLog logOf(int deliveries, boolean resolved) {
     AlertState.Builder saved = AlertState.newBuilder();
     for (int i = 0; i < deliveries; i++) {
-      saved.addDeliveriesBuilder().setReceiver("receiver-" + i).setResolved(resolved);
+      saved
+          .addDeliveriesBuilder()
+          .setReceiver("receiver-" + i)
+          .setResolved(resolved)
+          .setSender(ByteString.copyFrom(new byte[NodeId.BYTES]));
     }
     return new DeliveryLog(NodeId.of(new byte[NodeId.BYTES]), saved.build());
   }

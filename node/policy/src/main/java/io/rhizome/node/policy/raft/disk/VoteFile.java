@@ -10,10 +10,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Persists this node's last vote: format name, term and candidate. The first release wrote no
- * format name. Blocks on disk. Thread-safe.
- */
+/** Persists this node's last vote: format name, term and candidate. Blocks on disk. Thread-safe. */
 public final class VoteFile {
   private static final Logger log = LoggerFactory.getLogger(VoteFile.class);
   private static final String FORMAT = "vote-1 ";
@@ -29,7 +26,7 @@ public final class VoteFile {
     if (Files.exists(file)) {
       String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
       String[] vote =
-          (text.startsWith(FORMAT) ? text.substring(FORMAT.length()) : text).split(" ", 2);
+          (text.startsWith(FORMAT) ? text.substring(FORMAT.length()) : "").split(" ", 2);
       try {
         NodeId voted = NodeId.parse(vote[1]);
         term = Long.parseLong(vote[0]);
