@@ -152,7 +152,8 @@ public final class OnnxBackend implements Backend {
     try {
       OrtSession session = environment.createSession(file.toString(), options);
       if (!servesMaps(manifest, session.getOutputInfo())
-          && OptionalInputs.namesIn(manifest).isEmpty()) {
+          && OptionalInputs.namesIn(manifest).isEmpty()
+          && !OnnxTies.areUnchecked(file)) {
         return session;
       }
       session.close();

@@ -22,29 +22,29 @@ import java.util.List;
  * </ul>
  *
  * <p>The copy also lacks the defaults of {@link OptionalInputs}, so that a call can set those
- * inputs.
+ * inputs. It gets the checks of {@link OnnxTies}.
  *
  * <p>The file is mapped, so its weights take no heap. The field numbers are those of {@code
  * onnx.proto}. Only for files that the runtime has parsed.
  */
 final class OnnxRewrite {
   static final int MODEL_GRAPH = 7;
-  private static final int GRAPH_NODE = 1;
+  static final int GRAPH_NODE = 1;
   static final int GRAPH_INITIALIZER = 5;
   static final int TENSOR_NAME = 8;
-  private static final int GRAPH_OUTPUT = 12;
+  static final int GRAPH_OUTPUT = 12;
   private static final int GRAPH_VALUE_INFO = 13;
-  private static final int NODE_NAME = 3;
-  private static final int NODE_OPERATOR = 4;
-  private static final int NODE_ATTRIBUTE = 5;
+  static final int NODE_NAME = 3;
+  static final int NODE_OPERATOR = 4;
+  static final int NODE_ATTRIBUTE = 5;
   private static final int ATTRIBUTE_TEXT = 4;
-  private static final int ATTRIBUTE_TYPE = 20;
-  private static final int NAME = 1;
-  private static final int VALUE_TYPE = 2;
-  private static final int TYPE_TENSOR = 1;
+  static final int ATTRIBUTE_TYPE = 20;
+  static final int NAME = 1;
+  static final int VALUE_TYPE = 2;
+  static final int TYPE_TENSOR = 1;
   private static final int TYPE_SEQUENCE = 4;
   private static final int TYPE_MAP = 5;
-  private static final int ELEMENT_TYPE = 1;
+  static final int ELEMENT_TYPE = 1;
 
   private static final int FLOAT = 1;
   private static final int STRING_ATTRIBUTE = 3;
@@ -52,7 +52,7 @@ final class OnnxRewrite {
   private static final int VARINT = 0;
   private static final int FIXED64 = 1;
   private static final int DELIMITED = 2;
-  private static final int FIXED32 = 5;
+  static final int FIXED32 = 5;
 
   /** A locale that each installation of this system has. */
   private static final String LOCALE =
@@ -69,7 +69,9 @@ final class OnnxRewrite {
         FileChannel out = FileChannel.open(target, StandardOpenOption.WRITE)) {
       for (Field field : fields(in.bytes())) {
         List<ByteBuffer> pieces =
-            field.number() == MODEL_GRAPH ? graph(field, optionalInputs) : List.of(field.whole());
+            field.number() == MODEL_GRAPH
+                ? graph(field, optionalInputs, OnnxTies.checksFor(in.bytes()))
+                : List.of(field.whole());
         for (ByteBuffer piece : pieces) {
           while (piece.hasRemaining()) {
             out.write(piece);
@@ -79,7 +81,8 @@ final class OnnxRewrite {
     }
   }
 
-  private static List<ByteBuffer> graph(Field graph, List<String> optionalInputs) {
+  private static List<ByteBuffer> graph(
+      Field graph, List<String> optionalInputs, List<ByteBuffer> added) {
     List<ByteBuffer> pieces = new ArrayList<>();
     for (Field field : fields(graph.content())) {
       pieces.addAll(
@@ -95,6 +98,7 @@ final class OnnxRewrite {
             default -> List.of(field.whole());
           });
     }
+    pieces.addAll(added);
     return message(MODEL_GRAPH, pieces);
   }
 
@@ -112,7 +116,7 @@ final class OnnxRewrite {
         && fields.stream().filter(OnnxRewrite::isLocale).allMatch(OnnxRewrite::needsLinux)) {
       List<ByteBuffer> locale = new ArrayList<>(text(NAME, "locale"));
       locale.addAll(text(ATTRIBUTE_TEXT, LOCALE));
-      locale.add(header(ATTRIBUTE_TYPE, VARINT, STRING_ATTRIBUTE));
+      locale.add(number(ATTRIBUTE_TYPE, STRING_ATTRIBUTE));
       fields.stream().filter(field -> !isLocale(field)).forEach(field -> pieces.add(field.whole()));
       pieces.addAll(message(NODE_ATTRIBUTE, locale));
     } else {
@@ -137,7 +141,7 @@ final class OnnxRewrite {
       return List.of(value.whole());
     }
     List<ByteBuffer> pieces = message(NAME, List.of(child(value.content(), NAME)));
-    List<ByteBuffer> floats = message(TYPE_TENSOR, List.of(header(ELEMENT_TYPE, VARINT, FLOAT)));
+    List<ByteBuffer> floats = message(TYPE_TENSOR, List.of(number(ELEMENT_TYPE, FLOAT)));
     pieces.addAll(message(VALUE_TYPE, floats));
     return message(value.number(), pieces);
   }
@@ -191,11 +195,15 @@ final class OnnxRewrite {
     }
   }
 
-  private static List<ByteBuffer> text(int number, String text) {
+  static ByteBuffer number(int number, long value) {
+    return header(number, VARINT, value);
+  }
+
+  static List<ByteBuffer> text(int number, String text) {
     return message(number, List.of(utf8(text)));
   }
 
-  private static List<ByteBuffer> message(int number, List<ByteBuffer> content) {
+  static List<ByteBuffer> message(int number, List<ByteBuffer> content) {
     List<ByteBuffer> pieces = new ArrayList<>();
     pieces.add(header(number, DELIMITED, content.stream().mapToLong(ByteBuffer::remaining).sum()));
     pieces.addAll(content);
@@ -207,7 +215,7 @@ final class OnnxRewrite {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (long value : new long[] {((long) number << 3) | wireType, varint}) {
       long rest = value;
-      for (; rest > 0x7f; rest >>>= 7) {
+      for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
         bytes.write((int) (rest & 0x7f) | 0x80);
       }
       bytes.write((int) rest);

@@ -73,8 +73,7 @@ final class DeclaredSteps implements AutoCloseable {
         TableSchema.isIn(manifest)
             ? new TableRequests(TableSchema.read(directory), manifest.inputs())
             : null;
-    this.oldConversion =
-        table == null ? OldConversion.find(manifest, directory).orElse(null) : null;
+    this.oldConversion = OldConversion.find(manifest, directory).orElse(null);
     this.predicts = MethodOutputs.isPrediction(manifest.outputs().get(0).name());
     this.topClasses = new TopClasses(manifest, directory);
     this.classifier =

@@ -87,8 +87,9 @@ final class WarmUp {
       List<Tensor> inputs = resident.steps().checkInputs(example.inputs());
       outputs = resident.run(inputs, List.of(), StopSignal.never());
     } catch (InferenceException e) {
-      if (e.detail() == InferenceException.Detail.TIED_NEIGHBOURS && example.outputs().isEmpty()) {
-        // The check of a push loads a model before it knows which of its test rows are tied.
+      if (e.detail() == InferenceException.Detail.TIED_NEIGHBOURS) {
+        // A push loads a model before it knows its tied test rows, and release 0.6 signed those
+        // too.
         return;
       }
       throw e.code() == Code.OUT_OF_MEMORY || e.code() == Code.LOCAL_FAULT
@@ -218,6 +219,7 @@ final class WarmUp {
       String why = String.valueOf(e.getMessage());
       // A model may be right to refuse zeros, silence and empty texts.
       if (e.detail() != InferenceException.Detail.UNKNOWN_CATEGORY
+          && e.detail() != InferenceException.Detail.TIED_NEIGHBOURS
           && e.detail() != InferenceException.Detail.NOT_A_NUMBER) {
         throw unloadable(resident.manifest(), sizes, why, e);
       }

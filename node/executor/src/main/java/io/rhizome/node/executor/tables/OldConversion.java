@@ -37,10 +37,7 @@ public enum OldConversion {
   RELEASE_0_5,
 
   /** skl2onnx exported a vectorizer with its default pattern, which finds only words of ASCII. */
-  ASCII_WORDS,
-
-  /** Release 0.6 converted nearest neighbours. Only the model could tell that a row is tied. */
-  UNCHECKED_TIES;
+  ASCII_WORDS;
 
   private static final String FILE = "model.onnx";
 
@@ -52,12 +49,6 @@ public enum OldConversion {
 
   /** The text of an attribute, with its tag and length. */
   private static final String ASCII_PATTERN = "\042\015[a-zA-Z0-9_]+";
-
-  /** The name of an attribute of TopK, which a conversion sets only to search for neighbours. */
-  private static final String NEIGHBOUR_SEARCH = "\012\007largest\030";
-
-  /** The name that {@code graphs.py} gives to its check for ties. */
-  private static final String TIE_CHECK = "/refuse_tie";
 
   private static final Pattern OTHER_LETTER = Pattern.compile("[\\p{L}\\p{N}&&[^\\p{ASCII}]]");
 
@@ -72,7 +63,8 @@ public enum OldConversion {
   /** Returns whether the manifest may be of such a model. Reads no file. */
   public static boolean isSuspect(Manifest model) {
     return model.files().stream().anyMatch(file -> file.name().equals(FILE))
-        && (TableSchema.isIn(model) || predicts(model) || readsTexts(model));
+        && !TableSchema.isIn(model)
+        && (predicts(model) || readsTexts(model));
   }
 
   private static boolean predicts(Manifest model) {
@@ -90,11 +82,6 @@ public enum OldConversion {
       return Optional.empty();
     }
     Path file = directory.resolve(FILE);
-    if (TableSchema.isIn(model)) {
-      return contains(file, NEIGHBOUR_SEARCH) && !contains(file, TIE_CHECK)
-          ? Optional.of(UNCHECKED_TIES)
-          : Optional.empty();
-    }
     try (InputStream in = Files.newInputStream(file)) {
       if (predicts(model) && Arrays.equals(in.readNBytes(START.length), START)) {
         return Optional.of(RELEASE_0_5);
@@ -125,7 +112,7 @@ public enum OldConversion {
   /** Fails with {@code INVALID_ARGUMENT} at the first value that the model may read wrongly. */
   public void check(String model, List<Tensor> inputs) throws InferenceException {
     for (Tensor input : inputs) {
-      if (this == UNCHECKED_TIES || (this == ASCII_WORDS && input.datatype() != Datatype.BYTES)) {
+      if (this == ASCII_WORDS && input.datatype() != Datatype.BYTES) {
         continue;
       }
       long count = Tensors.elements(input.shape());

@@ -97,9 +97,6 @@ final class OutdatedConversions {
           case ASCII_WORDS ->
               "the vectorizer of %s finds only words of ASCII, so it refuses texts with other letters"
                   .formatted(version);
-          case UNCHECKED_TIES ->
-              "release 0.6 converted %s, so among equally near neighbours it may choose otherwise than scikit-learn"
-                  .formatted(version);
         },
         "once all nodes are upgraded, convert its original file again: `rhizome model push FILE --name %s --trust-code`; then move its requests to the new version, and unload this one"
             .formatted(model.name()));

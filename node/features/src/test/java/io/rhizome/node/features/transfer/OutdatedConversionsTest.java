@@ -57,14 +57,6 @@ class OutdatedConversionsTest {
   }
 
   @Test
-  void namesNeighboursThatHaveNoCheckForTies() throws IOException {
-    SignedManifest table = model(1, "model.onnx", TableSchema.FILE);
-
-    assertThat(problems("rhizome TopK\012\007largest\030", table)).hasSize(1);
-    assertThat(problems("rhizome TopK\012\007largest\030 /refuse_tie9", table)).isEmpty();
-  }
-
-  @Test
   void ignoresAUsersOwnOnnxFile() throws IOException {
     assertThat(problems("skl2onnx", model(1, "model.onnx"))).isEmpty();
   }
