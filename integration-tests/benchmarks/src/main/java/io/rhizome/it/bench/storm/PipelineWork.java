@@ -18,6 +18,7 @@ final class PipelineWork {
   static final String TOPIC = "numbers";
 
   private static final int BATCH = 4;
+  private static final String MODEL = Layout.PINNED_MODEL + ":1";
 
   private final StormMesh mesh;
   private final History history;
@@ -64,11 +65,19 @@ final class PipelineWork {
       Double earlier = outputsById.putIfAbsent(result.path("id").asText(), output);
       if (!possible.contains(output)) {
         flaws.add("no message has the result " + result);
+      } else if (!namesItsModel(result)) {
+        flaws.add("another model than " + MODEL + " is named by " + result);
       } else if (earlier != null && earlier != output) {
         flaws.add("another message has the id of " + result);
       }
     }
     missing.forEach(output -> flaws.add("the webhook lacks the result " + output));
     return flaws;
+  }
+
+  /** A node of release 0.6 names no models. */
+  private static boolean namesItsModel(JsonNode result) {
+    JsonNode models = result.path("models");
+    return models.isMissingNode() || (models.size() == 1 && models.path(0).asText().equals(MODEL));
   }
 }
