@@ -155,8 +155,8 @@ final class GuardTableIT {
     rows.add(
         new Row(WayIn.rest("POST /api/embed", "", EMBEDDER, WorstBodies.JSON, texts), Map.of()));
     rows.add(
-        new Row(
-            WayIn.restJob("batch line", EMBEDDER, batchLine("/v1/embeddings", texts)), Map.of()));
+        new Row(WayIn.restJob("batch line", EMBEDDER, batchLine("/v1/embeddings", texts)), Map.of())
+            .except(Guard.TRIAL, "an embedder's job names the version of its submission"));
     return rows;
   }
 

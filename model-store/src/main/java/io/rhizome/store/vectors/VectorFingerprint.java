@@ -3,7 +3,9 @@ package io.rhizome.store.vectors;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Identifies an embedder by the vectors that it gives for a few fixed texts. Immutable.
@@ -199,6 +201,20 @@ public final class VectorFingerprint {
     }
     return new VectorFingerprint(
         dimensions, length, spread, Arrays.copyOfRange(bytes, buffer.position(), BYTES));
+  }
+
+  /** Returns {@link #toBytes} in Base64. */
+  public String toText() {
+    return Base64.getEncoder().encodeToString(toBytes());
+  }
+
+  /** Reads the result of {@link #toText}; empty if the text is something else. */
+  public static Optional<VectorFingerprint> parse(String text) {
+    try {
+      return Optional.of(ofBytes(Base64.getDecoder().decode(text)));
+    } catch (IllegalArgumentException damaged) {
+      return Optional.empty();
+    }
   }
 
   /** Compares the exact values. Use {@link #matches} to compare embedders. */

@@ -265,7 +265,7 @@ public final class Node implements AutoCloseable {
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new VersionsFeature(node, placement, vectors));
-    add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
+    add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies(), vectors));
     add(new RolloutFeature(node, placement));
     add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));

@@ -128,7 +128,13 @@ public interface JobStore {
   /** Adds to a job's bill atomically. */
   void addToBill(Job job, Bill more) throws JobException;
 
-  /** Deletes a job with its slices, results and bill. */
+  /** Returns the embedder of a job's vectors, as {@link Embedders} describes it. */
+  Optional<String> embedder(Job job) throws JobException;
+
+  /** Gives a job an embedder atomically, unless it has one. Returns the one that it then has. */
+  String keepEmbedder(Job job, String embedder) throws JobException;
+
+  /** Deletes a job with its slices, results, bill and embedder. */
   void remove(Job job) throws JobException;
 
   /** Returns the current membership of the store. Does not block. */

@@ -51,7 +51,7 @@ public record KeptWeights(
             "%012x %-28s %s",
             END_MILLIS - Math.max(0, sinceMillis),
             weights == null ? "-" : weights,
-            vectors == null ? node : Base64.getEncoder().encodeToString(vectors.toBytes()));
+            vectors == null ? node : vectors.toText());
     return new Decision(key, 0, step, value);
   }
 

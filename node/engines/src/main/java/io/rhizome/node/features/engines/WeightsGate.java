@@ -143,7 +143,9 @@ final class WeightsGate {
                     result.vectors() == null
                         && !result.lasting()
                         && weights.of(name).vectors().isEmpty();
-                call.set(send.apply(fit, unrecorded ? new HeldAnswer(own, call) : namingVectors()));
+                call.set(
+                    send.apply(
+                        fit, unrecorded ? new HeldAnswer(own, call) : namingVectors(result)));
               } else {
                 compare(rest, call);
               }
@@ -231,7 +233,7 @@ final class WeightsGate {
   private final class HeldAnswer implements EngineListener {
     private final Own own;
     private final StreamHandle call;
-    private final EngineListener client = namingVectors();
+    private volatile EngineListener client = reply;
 
     /** Completes after the events so far, with whether they were passed on. */
     private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(true);
@@ -251,6 +253,7 @@ final class WeightsGate {
 
     private boolean passOrRefuse(VectorProbes.Result result) {
       if (mayEmbed(own, result) && (result.vectors() != null || result.lasting())) {
+        client = namingVectors(result);
         return true;
       }
       call.cancel();
@@ -265,7 +268,7 @@ final class WeightsGate {
 
     @Override
     public void onCompleted() {
-      pass(client::onCompleted);
+      pass(() -> client.onCompleted());
     }
 
     @Override
@@ -285,18 +288,25 @@ final class WeightsGate {
     }
   }
 
-  /** Returns the reply, which names the vectors if the engine does not tell its weights. */
-  private EngineListener namingVectors() {
+  /**
+   * Returns the reply, which names the vectors of a probed engine, as the name keeps them. They
+   * also stand in for the weights of an engine that tells none.
+   */
+  private EngineListener namingVectors(VectorProbes.Result probed) {
+    VectorFingerprint vectors =
+        weights
+            .of(name)
+            .vectors()
+            .map(KeptWeights::vectors)
+            .filter(kept -> probed.vectors() == null || kept.matches(probed.vectors()))
+            .orElse(probed.vectors());
     return new EngineListener() {
       @Override
       public void onHead(int status, Map<String, String> headers) {
         Map<String, String> all = new HashMap<>(headers);
-        if (!all.containsKey(StreamReply.WEIGHTS)) {
-          weights
-              .of(name)
-              .vectors()
-              .map(KeptWeights::identity)
-              .ifPresent(kept -> all.put(StreamReply.WEIGHTS, kept.toString()));
+        if (vectors != null) {
+          all.putIfAbsent(StreamReply.WEIGHTS, Weights.of(vectors).toString());
+          all.put(StreamReply.VECTORS, vectors.toText());
         }
         reply.onHead(status, all);
       }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
+import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.protocol.AnsweringModel;
+import io.rhizome.node.protocol.inference.InferParameter;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
@@ -30,6 +33,8 @@ final class BatchLineRun implements StreamReply {
   private int status;
   private AnsweringModel named = AnsweringModel.of(Map.of());
 
+  private String vectors = "";
+
   /** Stays 0 if the engine's node did not measure it. */
   private long runNanos;
 
@@ -49,6 +54,7 @@ final class BatchLineRun implements StreamReply {
   public void onHead(int engineStatus, Map<String, String> headers) {
     status = engineStatus;
     named = AnsweringModel.of(headers);
+    vectors = headers.getOrDefault(VECTORS, "");
     String micros = headers.getOrDefault(ENGINE_MICROS, "");
     if (micros.matches("\\d{1,18}")) {
       runNanos = TimeUnit.MICROSECONDS.toNanos(Long.parseLong(micros));
@@ -70,11 +76,21 @@ final class BatchLineRun implements StreamReply {
 
     outcome.complete(
         status < FIRST_ERROR_STATUS
-            ? new Answered(
-                line.answer(model, named, status, body.toByteArray()).toByteArray(), "", runNanos)
+            ? new Answered(answer().toByteArray(), "", runNanos)
             : new Failed(
                 "the engine answered %d: %s"
                     .formatted(status, body.toString(StandardCharsets.UTF_8))));
+  }
+
+  private ModelInferResponse answer() {
+    ModelInferResponse answer = line.answer(model, named, status, body.toByteArray());
+    return EnginePaths.embeds(line.message())
+        ? answer.toBuilder()
+            .putParameters(
+                AnswerEmbedders.PARAMETER,
+                InferParameter.newBuilder().setStringParam(vectors).build())
+            .build()
+        : answer;
   }
 
   @Override

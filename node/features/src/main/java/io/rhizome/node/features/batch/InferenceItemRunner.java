@@ -30,7 +30,6 @@ import io.rhizome.node.request.serving.tensors.InferMessage;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Map;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 
@@ -153,8 +152,7 @@ final class InferenceItemRunner implements ItemRunner {
 
     @Override
     public EngineRequest message() {
-      return new EngineRequest(
-          "POST", line.path(), Map.of("content-type", "application/json"), line.body());
+      return line.message();
     }
   }
 

@@ -17,6 +17,7 @@ import io.rhizome.node.executor.example.VectorProbe;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
+import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobTimer;
@@ -99,7 +100,12 @@ public final class JobsFeature implements Feature {
   /**
    * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
    */
-  public JobsFeature(JobsContext node, Supplier<String> host, SitesFeature sites, JobCopies copies)
+  public JobsFeature(
+      JobsContext node,
+      Supplier<String> host,
+      SitesFeature sites,
+      JobCopies copies,
+      VectorsFeature vectors)
       throws IOException {
     NodeConfig config = node.config();
     SortedMap<String, String> labels = node.advertisement().labels();
@@ -181,7 +187,16 @@ public final class JobsFeature implements Feature {
     MeshMarket market =
         new MeshMarket(
             node, name, sites.accounts(), offers, rights, copies, samples, quoteService, items);
-    JobContext context = new JobContext(self, site, journal, peers, clock, copying, market);
+    JobContext context =
+        new JobContext(
+            self,
+            site,
+            journal,
+            peers,
+            clock,
+            copying,
+            market,
+            new AnswerEmbedders(vectors::fingerprintOf));
     this.lateJobs = () -> LateJobs.problem(name, context.courses().late());
     this.unwrittenSummary =
         () ->

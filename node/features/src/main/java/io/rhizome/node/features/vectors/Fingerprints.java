@@ -16,7 +16,6 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -156,21 +155,14 @@ final class Fingerprints {
     if (vectors.fingerprint() != null && recorded(name, model.id()).isEmpty()) {
       node.decisions()
           .register()
-          .decide(
-              Decision.Kind.VECTORS,
-              key(name, model.id()),
-              Base64.getEncoder().encodeToString(vectors.fingerprint().toBytes()));
+          .decide(Decision.Kind.VECTORS, key(name, model.id()), vectors.fingerprint().toText());
     }
   }
 
   private Optional<VectorFingerprint> recorded(String model, Digest id) {
-    try {
-      return Optional.ofNullable(
-              node.decisions().register().get(Decision.Kind.VECTORS, key(model, id)))
-          .map(entry -> VectorFingerprint.ofBytes(Base64.getDecoder().decode(entry.value())));
-    } catch (IllegalArgumentException damaged) {
-      return Optional.empty();
-    }
+    return Optional.ofNullable(
+            node.decisions().register().get(Decision.Kind.VECTORS, key(model, id)))
+        .flatMap(entry -> VectorFingerprint.parse(entry.value()));
   }
 
   private static String key(String model, Digest id) {

@@ -18,6 +18,7 @@ import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.store.vectors.VectorFingerprint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -150,6 +151,11 @@ public final class VectorsFeature implements Feature {
   /** Compares two versions by their recorded fingerprints alone. Does not block. */
   public boolean mayDiffer(String model, long one, long other) {
     return fingerprints.known(model, one).objectionTo(fingerprints.known(model, other)).isPresent();
+  }
+
+  /** Returns the recorded fingerprint of a version. Does not block. */
+  public Optional<VectorFingerprint> fingerprintOf(String model, long version) {
+    return Optional.ofNullable(fingerprints.known(model, version).fingerprint());
   }
 
   private interface Check {

@@ -28,7 +28,8 @@ import java.util.function.Predicate;
 
 /**
  * Moves results from an abandoned store to the surviving one. The import is idempotent, and an
- * item's existing result wins.
+ * item's existing result wins. If a job has got another embedder in the surviving store, its items
+ * run again there.
  *
  * <p>The file is a sequence of jobs. Each is followed by a marker and its round if it was cancelled
  * or retried, by a marker and its bill if it has one, by the slices that have results, and by an
@@ -39,6 +40,10 @@ final class ResultMigration {
   private static final int CANCELLED = -2;
   private static final int RETRIED = -3;
   private static final int BILL = -4;
+
+  /** The start of a further line of the bill, which release 0.6 skips. */
+  private static final String EMBEDDER = "embedder ";
+
   private static final String CLAIMANT = "carried";
 
   private ResultMigration() {}
@@ -68,8 +73,9 @@ final class ResultMigration {
       out.writeInt(entry.round());
     }
     Bill bill = from.bills(List.of(job)).get(0);
-    if (!bill.equals(Bill.NONE)) {
-      writePart(BILL, bill.encode(job).getBytes(StandardCharsets.UTF_8), out);
+    String embedder = from.embedder(job).map(kept -> EMBEDDER + kept).orElse("");
+    if (!bill.equals(Bill.NONE) || !embedder.isEmpty()) {
+      writePart(BILL, (bill.encode(job) + embedder).getBytes(StandardCharsets.UTF_8), out);
     }
     for (int i = 0; i < job.slices(); i++) {
       // An earlier import may have left results in a slice that was never claimed.
@@ -163,11 +169,26 @@ final class ResultMigration {
             stored.round() > entry.round() ? SliceResults.successful(results) : results,
             to);
         slices++;
-      } else if (to.bills(List.of(stored.job())).get(0).equals(Bill.NONE)) {
-        to.addToBill(stored.job(), Bill.decode(job, new String(content, StandardCharsets.UTF_8)));
+      } else if (!addBill(job, new String(content, StandardCharsets.UTF_8), stored.job(), to)) {
+        skip(in);
+        break;
       }
     }
     return slices;
+  }
+
+  /** Adds the bill and the embedder. Returns false if the stored job has another embedder. */
+  private static boolean addBill(Job job, String text, Job stored, JobStore to)
+      throws JobException {
+    if (to.bills(List.of(stored)).get(0).equals(Bill.NONE)) {
+      to.addToBill(stored, Bill.decode(job, text));
+    }
+    Optional<String> embedder =
+        text.lines()
+            .filter(line -> line.startsWith(EMBEDDER))
+            .map(line -> line.substring(EMBEDDER.length()))
+            .findFirst();
+    return embedder.isEmpty() || to.keepEmbedder(stored, embedder.get()).equals(embedder.get());
   }
 
   private static void skip(DataInputStream in) throws IOException {

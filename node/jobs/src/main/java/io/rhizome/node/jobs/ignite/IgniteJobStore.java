@@ -63,6 +63,9 @@ final class IgniteJobStore implements JobStore {
    */
   private static final int BILL = -1;
 
+  /** A job's embedder is the owner of this slice in the same way. */
+  private static final int EMBEDDER = -2;
+
   private static final int MAX_KEYS = 1_024;
   private static final int MAX_WRITES = 10;
   private static final long RECENT_NANOS = 10_000_000_000L;
@@ -321,6 +324,40 @@ final class IgniteJobStore implements JobStore {
         });
   }
 
+  @Override
+  public Optional<String> embedder(Job job) throws JobException {
+    return callIgnite(
+        "read the embedder of job " + job.id(),
+        () -> embedderIn(job, register(slices.get(key(job.id(), EMBEDDER)))));
+  }
+
+  @Override
+  public String keepEmbedder(Job job, String embedder) throws JobException {
+    String key = key(job.id(), EMBEDDER);
+    return callIgnite(
+        "keep the embedder of job " + job.id(),
+        () -> {
+          for (int i = 0; i < MAX_WRITES; i++) {
+            SliceState seen = register(slices.get(key));
+            Optional<String> kept = embedderIn(job, seen);
+            if (kept.isPresent()) {
+              return kept.get();
+            }
+            String value = job.submittedMillis() + " " + embedder;
+            var unused = slices.invoke(key, new StateChange(SliceChange.claim(value, seen)));
+          }
+          throw new JobException(Code.UNAVAILABLE, "the job's embedder is stored later");
+        });
+  }
+
+  /** A node of release 0.6 leaves the entry behind when it deletes an earlier job of that id. */
+  private static Optional<String> embedderIn(Job job, SliceState register) {
+    String prefix = job.submittedMillis() + " ";
+    return Optional.of(register.owner())
+        .filter(value -> value.startsWith(prefix))
+        .map(value -> value.substring(prefix.length()));
+  }
+
   private static SliceState register(byte @Nullable [] stored) {
     return stored == null ? SliceState.NEW : state(stored);
   }
@@ -335,6 +372,7 @@ final class IgniteJobStore implements JobStore {
             slices.remove(key(job.id(), i));
           }
           slices.remove(key(job.id(), BILL));
+          slices.remove(key(job.id(), EMBEDDER));
           // Remove the job last, so that an interrupted removal is repeated.
           return jobs.remove(job.id().text());
         });

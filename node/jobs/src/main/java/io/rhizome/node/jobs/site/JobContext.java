@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
@@ -20,6 +21,7 @@ import java.util.concurrent.Executor;
  * @param executor a bounded executor for blocking calls to peers
  * @param open the jobs that may have work left
  * @param market the prices and offers of sites
+ * @param embedders tells which vectors an answer holds
  */
 public record JobContext(
     String self,
@@ -30,6 +32,7 @@ public record JobContext(
     Executor executor,
     OpenJobs open,
     Market market,
+    Embedders embedders,
     Billing billing,
     Courses courses) {
   private static final long PAUSE_MILLIS = 50;
@@ -42,7 +45,8 @@ public record JobContext(
       SitePeers peers,
       SiteClock clock,
       Executor executor,
-      Market market) {
+      Market market,
+      Embedders embedders) {
     this(
         self,
         stores,
@@ -52,6 +56,7 @@ public record JobContext(
         executor,
         new OpenJobs(journal),
         market,
+        embedders,
         new Billing(market, clock, journal),
         new Courses(market, clock));
   }
@@ -76,7 +81,7 @@ public record JobContext(
   }
 
   ResultWriter answers() {
-    return new ResultWriter(self, journal.answers(), peers, replicator());
+    return new ResultWriter(self, journal.answers(), peers, replicator(), embedders);
   }
 
   /** True if the site may have deleted a job that the journal has and the store lacks. */

@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Slice;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -68,6 +69,7 @@ final class PartFetcher {
     int next = from.first();
     int end = to.first() + to.count();
     List<ItemResult> slice = new ArrayList<>();
+    JobVectors vectors = answers.vectorsOf(part.store(), part.job());
     while (next < end) {
       List<ItemResult> some =
           sites.results(there.site(), there.job(), part.job().spec(), next - base, end - next);
@@ -82,18 +84,19 @@ final class PartFetcher {
         }
         next = item + 1;
         charges.onResult(theirs);
-        collectResult(part, toLocalResult(part, item, theirs), slice, charges);
+        collectResult(part, toLocalResult(part, vectors, item, theirs), slice, charges);
       }
       renew(part, done);
     }
   }
 
   /** Converts a remote result to a local one. Replicates a large response first. */
-  private ItemResult toLocalResult(OffloadedPart part, int item, ItemResult theirs)
+  private ItemResult toLocalResult(
+      OffloadedPart part, JobVectors vectors, int item, ItemResult theirs)
       throws JobException, IOException {
     return theirs.failed()
         ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
-        : answers.toResult(part.store(), part.job(), item, theirs.value());
+        : answers.toResult(part.store(), part.job(), vectors, item, theirs.value());
   }
 
   /**

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.journal.AnswerFiles;
 import io.rhizome.store.Digest;
@@ -33,17 +35,43 @@ final class ResultWriter {
   private final AnswerFiles files;
   private final SitePeers peers;
   private final MajorityReplicator replicator;
+  private final Embedders embedders;
 
-  ResultWriter(String self, AnswerFiles files, SitePeers peers, MajorityReplicator replicator) {
+  ResultWriter(
+      String self,
+      AnswerFiles files,
+      SitePeers peers,
+      MajorityReplicator replicator,
+      Embedders embedders) {
     this.self = self;
     this.files = files;
     this.peers = peers;
     this.replicator = replicator;
+    this.embedders = embedders;
   }
 
-  /** Creates an item's result. Replicates a large response first. */
-  ItemResult toResult(JobStore store, Job job, int item, byte[] answer)
+  /** Returns the check for a series of a job's answers, which reads the store only once. */
+  JobVectors vectorsOf(JobStore store, Job job) {
+    return new JobVectors(
+        store,
+        job,
+        embedders,
+        result ->
+            result.kind() == ItemResult.Kind.STORED
+                ? find(store.site(), job.id(), Digest.of(result.value()))
+                : Optional.of(result.value()));
+  }
+
+  /**
+   * Creates an item's result, which is an error if its vectors do not fit the job's. Replicates a
+   * large response first.
+   */
+  ItemResult toResult(JobStore store, Job job, JobVectors vectors, int item, byte[] answer)
       throws JobException, IOException {
+    Optional<String> objection = vectors.objectionTo(answer);
+    if (objection.isPresent()) {
+      return ItemResult.error(item, objection.get());
+    }
     if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
       return new ItemResult(item, ItemResult.Kind.ANSWER, answer);
     }

@@ -5,6 +5,7 @@ import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
@@ -59,6 +60,7 @@ final class SliceRun {
   private final JobStore store;
   private final JournalEntry entry;
   private final Slice slice;
+  private final JobVectors vectors;
   private final boolean oneByOne;
   private final SortedMap<Integer, ItemResult> results = new TreeMap<>();
   private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
@@ -88,6 +90,7 @@ final class SliceRun {
     this.store = store;
     this.entry = claim.entry();
     this.slice = claim.slice();
+    this.vectors = context.answers().vectorsOf(store, entry.job());
     this.state = claim.state();
     this.oneByOne = state.attempts() > ONE_BY_ONE_CLAIMS;
   }
@@ -258,7 +261,8 @@ final class SliceRun {
         bill = bill.plus(context.billing().ofItem(answered, end.bytes()));
       }
       memory.onAnswer(slice.job(), answered.answer().length);
-      result = context.answers().toResult(store, entry.job(), end.item(), answered.answer());
+      result =
+          context.answers().toResult(store, entry.job(), vectors, end.item(), answered.answer());
     } else {
       memory.onAnswer(slice.job(), 0);
       result = ItemResult.error(end.item(), ((Failed) outcome).why());

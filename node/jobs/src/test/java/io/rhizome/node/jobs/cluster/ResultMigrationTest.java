@@ -54,6 +54,22 @@ final class ResultMigrationTest {
   }
 
   @Test
+  void carriesVectorsOnlyToAJobWithoutAnotherEmbedder() throws Exception {
+    done(FIRST);
+    done(SECOND);
+    from.keepEmbedder(FIRST, "m:1 ");
+    from.keepEmbedder(SECOND, "m:1 ");
+    to.add(FIRST);
+    to.keepEmbedder(FIRST, "m:2 ");
+
+    assertThat(carry().slices()).isEqualTo(1);
+
+    assertThat(to.results(FIRST.slice(0))).isEmpty();
+    assertThat(to.results(SECOND.slice(0))).isEqualTo(results(SECOND));
+    assertThat(to.embedder(SECOND)).contains("m:1 ");
+  }
+
+  @Test
   void aCancelledJobStaysCancelled() throws Exception {
     done(FIRST);
     done(SECOND);

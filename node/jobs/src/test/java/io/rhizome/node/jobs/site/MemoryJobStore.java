@@ -28,6 +28,7 @@ public final class MemoryJobStore implements JobStore {
   private final Map<String, SliceState> slices = new TreeMap<>();
   private final Map<String, List<ItemResult>> results = new TreeMap<>();
   private final Map<JobId, String> bills = new TreeMap<>();
+  private final Map<JobId, String> embedders = new TreeMap<>();
   private Site site;
   private @Nullable List<Entry> old;
   private boolean breaks;
@@ -153,7 +154,18 @@ public final class MemoryJobStore implements JobStore {
   }
 
   @Override
+  public synchronized Optional<String> embedder(Job job) {
+    return Optional.ofNullable(embedders.get(job.id()));
+  }
+
+  @Override
+  public synchronized String keepEmbedder(Job job, String embedder) {
+    return embedders.computeIfAbsent(job.id(), first -> embedder);
+  }
+
+  @Override
   public synchronized void remove(Job job) {
+    embedders.remove(job.id());
     bills.remove(job.id());
     jobs.remove(job.id());
     slices.keySet().removeIf(key -> key.startsWith(job.id().text() + "/"));

@@ -222,6 +222,22 @@ final class OffloaderTest {
   }
 
   @Test
+  void otherVectorsFromAnotherSiteBecomeErrors() throws Exception {
+    south.close();
+    south = node("s", southStore, new TestNode.Nodes(), item -> new Answered(text("vectors of b")));
+    submit();
+    northStore.keepEmbedder(status().job(), "vectors of a");
+
+    offloader.once();
+    awaitSouthDone();
+    offloader.once();
+
+    assertThat(north.jobs.results(SPEC.id(), 0, ITEMS))
+        .map(ItemResult::error)
+        .containsOnly("the job has vectors of a");
+  }
+
+  @Test
   void aCostJobRunsAtTheCheapSiteAndIsBilledWhatThatSiteMeasured() throws Exception {
     var unused = declarePrices();
     submit(cheapest(Optional.of(north.jobs.now().plusSeconds(600))));

@@ -21,6 +21,7 @@ import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,6 +78,61 @@ final class SliceRunTest {
 
   private static JobStatus awaitDone(TestNode node) {
     return await().until(() -> node.jobs.status(SPEC.id()), status -> status.state() == State.DONE);
+  }
+
+  private static byte[] vectorsOf(String embedder) {
+    return ("vectors of " + embedder).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static List<ItemResult> successes(TestNode node, int items) throws JobException {
+    return node.jobs.results(SPEC.id(), 0, items).stream().filter(one -> !one.failed()).toList();
+  }
+
+  @Test
+  void aJobHoldsTheVectorsOfOneEmbedderWhateverItsNodesAnswer() throws Exception {
+    JobStore store = new MemoryJobStore("a", "b");
+    AtomicInteger calls = new AtomicInteger();
+    AtomicInteger settled = new AtomicInteger(-1);
+    ItemRunner mixed =
+        (job, item, tries) ->
+            CompletableFuture.completedFuture(
+                new Answered(
+                    vectorsOf(
+                        "" + (settled.get() < 0 ? calls.getAndIncrement() % 2 : settled.get()))));
+    TestNode one = node("a", store, mixed);
+    TestNode two = node("b", store, mixed);
+    Job job = submit(one, 100);
+    one.runner.start();
+    two.runner.start();
+
+    assertThat(awaitDone(one).failed()).isEqualTo(50);
+    String first = store.embedder(job).orElseThrow().substring("vectors of ".length());
+    assertThat(successes(one, 100)).map(ItemResult::value).containsOnly(vectorsOf(first));
+
+    settled.set(Integer.parseInt(first));
+    var unused = one.jobs.retry(SPEC.id());
+    await().until(() -> successes(one, 100).size() == 100);
+  }
+
+  @Test
+  void aJobKeepsTheVectorsWithWhichRelease06BeganIt() throws Exception {
+    JobStore store = new MemoryJobStore("a");
+    TestNode one =
+        node(
+            "a",
+            store,
+            (job, item, tries) ->
+                CompletableFuture.completedFuture(new Answered(vectorsOf("new"))));
+    Slice last = submit(one, 17).slice(1);
+    SliceState claimed = store.change(last, SliceChange.claim("old", SliceState.NEW)).orElseThrow();
+    ItemResult old = new ItemResult(16, ItemResult.Kind.ANSWER, vectorsOf("old"));
+    store.storeResults(last, List.of(old));
+    assertThat(store.change(last, SliceChange.finish(claimed, 0))).isPresent();
+
+    one.runner.start();
+
+    assertThat(awaitDone(one).failed()).isEqualTo(16);
+    assertThat(successes(one, 17)).containsExactly(old);
   }
 
   @Test

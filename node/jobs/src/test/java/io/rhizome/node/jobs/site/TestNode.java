@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.site;
 
 import static io.rhizome.node.jobs.Patience.await;
 
+import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStatus;
@@ -15,6 +16,7 @@ import io.rhizome.node.jobs.journal.SliceItems;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,6 +45,21 @@ public final class TestNode implements AutoCloseable {
 
   /** Bound on the jobs of a node. */
   static final long MAX_BYTES = 40 << 20;
+
+  /** An answer such as "vectors of a" holds vectors, and fits only an equal one. */
+  private static final Embedders EMBEDDERS =
+      new Embedders() {
+        @Override
+        public Optional<String> of(byte[] answer) {
+          return Optional.of(new String(answer, StandardCharsets.ISO_8859_1))
+              .filter(text -> text.startsWith("vectors of "));
+        }
+
+        @Override
+        public Optional<String> objection(String first, String other) {
+          return first.equals(other) ? Optional.empty() : Optional.of("the job has " + first);
+        }
+      };
 
   final Journal journal;
   final SiteJobs jobs;
@@ -83,7 +100,8 @@ public final class TestNode implements AutoCloseable {
     LongSupplier wall = () -> NOW + passedMillis.get() + wrongMillis.get();
     nodes.clocks.put(name, wall);
     SiteClock clock = new SiteClock(wall, this::nanos, peers::clocks);
-    context = new JobContext(name, stores(store), journal, peers, clock, executor, market);
+    context =
+        new JobContext(name, stores(store), journal, peers, clock, executor, market, EMBEDDERS);
     runner = new JobRunner(context, items, job -> conditions.whyNot(job));
     jobs =
         new SiteJobs(

@@ -10,6 +10,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
@@ -27,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,8 @@ public record BatchLine(String customId, String path, byte[] body) {
   private static final String STATUS = "openai_status";
   private static final String BODY = "body";
   private static final String BYTES = "BYTES";
+  private static final String WRONG_ENCODING =
+      "the line is in neither UTF-8 nor UTF-16: save it in UTF-8";
 
   /**
    * Returns whether a line has this format: it begins with one of the format's fields, or has a
@@ -89,14 +93,15 @@ public record BatchLine(String customId, String path, byte[] body) {
       parser.nextToken();
       if (parser.currentLocation().getByteOffset() < 0) {
         // The parser has detected UTF-32, for which it gives no offsets.
-        throw new MalformedException("the line is in neither UTF-8 nor UTF-16: save it in UTF-8");
+        throw new MalformedException(WRONG_ENCODING);
       }
       JsonObjects.fields("the line", parser, name -> fields.read(name, parser));
       requireEnd(fields.utf8, (int) parser.currentLocation().getByteOffset());
     } catch (JsonProcessingException e) {
       throw JsonErrors.of(e);
     } catch (IOException e) {
-      throw new MalformedException("the line is not valid JSON: " + e.getMessage(), e);
+      // An array has no other faults than those of its encoding.
+      throw new MalformedException(WRONG_ENCODING, e);
     }
     return validated(fields.customId, fields.path, fields.body);
   }
@@ -168,6 +173,11 @@ public record BatchLine(String customId, String path, byte[] body) {
     if (!method.equals("POST")) {
       throw new MalformedException("method must be POST, not " + Excerpt.of(method));
     }
+  }
+
+  /** Returns the request that an engine gets. */
+  public EngineRequest message() {
+    return new EngineRequest("POST", path, Map.of("content-type", "application/json"), body);
   }
 
   /** Converts the line to a job item. */

@@ -290,7 +290,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
         || header.startsWith("openai-")
         || header.startsWith("anthropic-")
         || header.startsWith("x-ratelimit-")
-        || header.startsWith("rhizome-");
+        || (header.startsWith("rhizome-") && !header.equals(StreamReply.VECTORS));
   }
 
   /** Sends keep-alive lines while the response waits for an engine. */

@@ -18,6 +18,9 @@ public interface StreamReply {
   /** The header that names the weights of the engine that streams, if they are known. */
   String WEIGHTS = "rhizome-weights";
 
+  /** The header with the fingerprint of an engine's vectors. Clients do not get it. */
+  String VECTORS = "rhizome-vectors";
+
   /**
    * The header with the microseconds from giving a request of the class batch to a loaded engine
    * until its answer began. Without streaming, that is the run time.
