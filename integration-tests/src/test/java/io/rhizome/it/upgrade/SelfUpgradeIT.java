@@ -74,8 +74,6 @@ final class SelfUpgradeIT {
     mesh.nodes().forEach(node -> node.useLauncher(releases.launcher()));
     mesh.setEnvironment("RHIZOME_JAVA_OPTS", LaterReleases.JAVA_OPTS);
     desktop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
-    Path roster = mesh.operatorKey().resolveSibling("roster.yaml");
-    Files.writeString(roster, Files.readString(roster).replace("protect: true", "protect: false"));
     mesh.startAll();
     mesh.awaitMembers();
     mesh.operate(1, "model", "push", example(releases), "--name", "digits");
@@ -91,15 +89,12 @@ final class SelfUpgradeIT {
                     "upgrade",
                     releases.packForDebian(release).toString(),
                     "--trial=1m",
-                    "--yes",
                     "--node=" + desktop.address(),
                     "--operator-key=" + mesh.operatorKey()))
             .orThrow();
 
     System.out.println(upgraded.err() + upgraded.out());
     assertThat(upgraded.out()).contains("completed", "1 of 2 nodes run it", "upgrades.allow");
-    assertThat(upgraded.err()).contains("your signature will vouch for", "protected policy");
-    assertThat(mesh.operate(1, "policy", "status").out()).doesNotContain("trusts the voters");
     assertThat(laptop.directory().resolve("releases")).doesNotExist();
     assertThat(ProcessHandle.of(pid).orElseThrow().isAlive())
         .as("the process that the owner started")

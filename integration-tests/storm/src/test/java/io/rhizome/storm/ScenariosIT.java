@@ -27,7 +27,7 @@ final class ScenariosIT {
       List.of(
           "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap,Boat,SiteCare",
           "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews,KeyChange",
-          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink,Hops,Detour");
+          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink,Hops,Detour,OlderMesh");
 
   @TestFactory
   List<DynamicTest> scenariosPass() {

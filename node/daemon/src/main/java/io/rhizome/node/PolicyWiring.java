@@ -26,6 +26,7 @@ import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
 import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.identity.revocations.RevokingStore;
+import io.rhizome.node.core.identity.revocations.UnprotectedPolicy;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
@@ -299,6 +300,7 @@ final class PolicyWiring {
     return (policy, proposal) -> {
       rules.check(policy, proposal);
       revocations.check(proposal);
+      UnprotectedPolicy.check(policy, proposal);
     };
   }
 

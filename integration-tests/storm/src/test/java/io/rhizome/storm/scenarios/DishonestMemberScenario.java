@@ -3,19 +3,15 @@ package io.rhizome.storm.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.storm.activities.dishonest.Thief;
-import io.rhizome.storm.world.Program;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * A thief who has the leader takes over a mesh of an earlier release. After {@code policy protect},
- * it fails as the leader and as a follower's source.
+ * A thief fails as the leader and as a follower's source. {@link OlderMeshScenario} shows that the
+ * same means work against policy that is not protected.
  *
  * <p>Threat model: a voter cannot "forge policy", "put an older record back" or "delete a record on
  * its own". An admitted node cannot "write policy, except to replace its key or to leave".
@@ -26,45 +22,13 @@ final class DishonestMemberScenario implements Scenario {
   @Override
   public void play(World world) throws Exception {
     try (ScriptedMesh mesh = ScriptedMesh.found(world, "a", "a", "a", "a")) {
-      for (int i : mesh.all()) {
-        Path roster = mesh.node(i).directory().resolve("roster.yaml");
-        Files.writeString(
-            roster, Files.readString(roster).replace("protect: true", "protect: false"));
-      }
       mesh.start();
       int follower = mesh.withRole("FOLLOWER").get(0);
-      takeOverAndProtect(mesh, new Thief(world, mesh.mesh(), "early"), follower);
-      Thief thief = new Thief(world, mesh.mesh(), "late");
+      Thief thief = new Thief(world, mesh.mesh(), "thief");
       proposeInEachRole(mesh, thief, follower);
       lieToFollower(mesh, thief, follower);
       withhold(mesh, thief, follower);
     }
-  }
-
-  /** Shows that the thief's means work, so that their failure below proves something. */
-  private static void takeOverAndProtect(ScriptedMesh mesh, Thief thief, int follower)
-      throws Exception {
-    propose(mesh, thief, mesh.leader());
-    mesh.eventually(() -> assertThat(thief.hasKeyAt(mesh.node(follower))).isTrue());
-    assertThat(thief.isOperatorAt(mesh.node(follower))).isTrue();
-    mesh.awaitOutput(follower, "rhizome policy protect", "status");
-
-    Program review = mesh.tryToOperate(follower, "policy", "protect");
-    ScriptedMesh.assertFailed(review);
-    assertThat(review.out())
-        .containsPattern("Operator/\\w+ \\(early\\)")
-        .containsPattern("ApiKey/\\w+ \\(early\\)");
-    mesh.operate(follower, "node", "revoke", "--operator", "early");
-    mesh.operate(follower, "key", "rm", "early");
-    JsonNode before = mesh.admin(follower, "policy").get("resources");
-    mesh.operate(follower, "policy", "protect", "--yes");
-
-    assertThat(mesh.admin(follower, "policy").get("resources")).isEqualTo(before);
-    for (int i : mesh.all()) {
-      mesh.eventually(
-          () -> assertThat(mesh.admin(i, "policy/status").get("protected").asBoolean()).isTrue());
-    }
-    mesh.eventually(() -> assertThat(mesh.admin(follower, "problems").get("problems")).isEmpty());
   }
 
   private static void propose(ScriptedMesh mesh, Thief thief, int node) {

@@ -143,7 +143,6 @@ final class KeyChangeScenario implements Scenario {
         .contains("of node-2");
     assertThat(mesh.operate(OFFICE, "policy", "recover", "--from", "node-1").out())
         .contains("already");
-    mesh.eventually(() -> mesh.operate(OFFICE, "policy", "expand"));
     SiteDocuments sites = new SiteDocuments(mesh);
     sites.writeSoon(SHIP, "restored");
     for (int i : mesh.all()) {

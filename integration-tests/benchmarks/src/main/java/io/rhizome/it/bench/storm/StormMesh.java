@@ -22,6 +22,7 @@ import io.rhizome.it.wan.WanSite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -149,6 +150,9 @@ final class StormMesh implements AutoCloseable {
         new ReleasedDistribution(checkout, ReleasedDistribution.LAST)
             .unpackInto(mesh.directory().resolve("last-release"));
     Layout.LAST_RELEASE.forEach(host -> node(host).process().useLauncher(launcher));
+    for (String host : Layout.FOUNDERS) {
+      writeAsLastRelease(node(host).process().directory());
+    }
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
     for (String host : Layout.NEW_FOUNDERS) {
       NodeProcess process = node(host).process();
@@ -157,6 +161,13 @@ final class StormMesh implements AutoCloseable {
       mesh.own(disk::unmount);
       disks.put(host, disk);
     }
+  }
+
+  /** The last release cannot run in a mesh that is founded from this build's files. */
+  private static void writeAsLastRelease(Path node) throws IOException {
+    Files.writeString(node.resolve("roster.yaml"), "# protect: true\n", StandardOpenOption.APPEND);
+    Files.deleteIfExists(node.resolve("oldest-reader"));
+    Files.deleteIfExists(node.resolve(".oldest-reader.checked"));
   }
 
   private void startNodes() throws IOException, InterruptedException {

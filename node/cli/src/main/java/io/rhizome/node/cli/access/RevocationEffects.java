@@ -110,7 +110,6 @@ final class RevocationEffects {
             grant ->
                 describe(grant, names)
                     + (grant.key().kind().equals(EnrollmentKind.TOKEN.text())
-                            && view.snapshot().isProtected()
                         ? ", and ends with it"
                         : ", and stays valid"))
         .toList();

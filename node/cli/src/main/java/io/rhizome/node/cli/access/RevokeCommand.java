@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
     name = "revoke",
     description = {
       "Permanently revoke a node or an operator, and rotate the mesh key.",
-      "Names the models, queued results and keys that this affects. `retire` moves them first."
+      "Names the models, queued results and keys that this affects. `node retire` moves them first."
     })
 public final class RevokeCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -122,9 +122,7 @@ public final class RevokeCommand implements Callable<Integer> {
       kept.addAll(found.signedBy(own));
       try (PolicyView after = policy.openWithMakers(false)) {
         kept.removeAll(Handovers.extend(policy.node, after, id, kept));
-        if (after.snapshot().isProtected()) {
-          Revocation.deleteTokens(after, id::equals);
-        }
+        Revocation.deleteTokens(after, id::equals);
       }
     }
     List<String> effects =

@@ -14,7 +14,6 @@ import picocli.CommandLine.Command;
       PolicyBackupCommand.class,
       PolicyRestoreCommand.class,
       PolicyRecoverCommand.class,
-      PolicyReconcileCommand.class,
-      PolicyExpandCommand.class
+      PolicyReconcileCommand.class
     })
 public final class PolicyCommand extends CommandGroup {}

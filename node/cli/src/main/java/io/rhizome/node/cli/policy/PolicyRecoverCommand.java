@@ -89,7 +89,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
   @Option(
       names = "--expel-unknown",
       description =
-          "With --from-excerpt in a protected mesh: expel the nodes of other leaves that this leaf has not met.")
+          "With --from-excerpt: expel the nodes of other leaves that this leaf has not met.")
   boolean expelUnknown;
 
   @Option(

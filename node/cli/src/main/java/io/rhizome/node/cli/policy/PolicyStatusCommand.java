@@ -79,13 +79,11 @@ final class PolicyStatusCommand implements Callable<Integer> {
     out.println("leader   " + leader);
     out.println("term     " + here.getTerm());
     out.println("version  " + here.getVersion());
-    if (here.hasProtected()) {
-      out.println(
-          "trust    "
-              + (here.getProtected()
-                  ? "protected: every node verifies policy"
-                  : "every node trusts the voters; see: rhizome policy protect"));
-    }
+    out.println(
+        "trust    "
+            + (here.getProtected()
+                ? "protected: every node verifies policy"
+                : "not protected yet, so most changes are refused; run: rhizome policy protect"));
     if (here.getEpoch() > 0) {
       out.println(
           "epoch    "

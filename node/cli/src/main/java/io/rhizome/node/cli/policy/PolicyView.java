@@ -169,7 +169,7 @@ public final class PolicyView implements AutoCloseable {
 
   /**
    * Returns the id of the operator whose signature a resource rests on; empty for the founding.
-   * Without {@link PolicyOption#openWithMakers} in a protected mesh, only the last author is known.
+   * Without {@link PolicyOption#openWithMakers}, only the last author is known.
    */
   public String makerOf(Resource resource) {
     String author = resource.author();
@@ -182,9 +182,7 @@ public final class PolicyView implements AutoCloseable {
 
   /** Returns whether a join token admits nobody, because its operator is revoked. */
   public boolean hasEnded(Resource token) {
-    return snapshot().isProtected()
-        && !makerOf(token).isEmpty()
-        && OperatorTrust.of(snapshot()).isRevoked(makerOf(token));
+    return !makerOf(token).isEmpty() && OperatorTrust.of(snapshot()).isRevoked(makerOf(token));
   }
 
   List<PublicKey> formerKeys() {
@@ -319,12 +317,11 @@ public final class PolicyView implements AutoCloseable {
   }
 
   /**
-   * A protected mesh refuses a change that was made before the resource's last one. Only changes
-   * that expect any version may be signed again unseen, because a voter can use each signature.
+   * The voters refuse a change that was made before the resource's last one. Only changes that
+   * expect any version may be signed again unseen, because a voter can use each signature.
    */
   private boolean isOvertaken(StatusRuntimeException failure, List<Change> changes) {
-    return snapshot().isProtected()
-        && failure.getStatus().getCode() == Status.Code.ABORTED
+    return failure.getStatus().getCode() == Status.Code.ABORTED
         && changes.stream().allMatch(change -> change.expected() == Change.ANY);
   }
 

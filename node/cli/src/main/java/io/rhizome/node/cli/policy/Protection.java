@@ -15,7 +15,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
-import io.rhizome.v1.PolicyStatusResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -56,32 +55,19 @@ public final class Protection {
     this.yes = yes;
   }
 
-  /**
-   * Protects the mesh on the way of another command. That command goes on if the operator does not
-   * agree, or if a voter is away.
-   *
-   * @return whether the mesh is protected now
-   */
-  public static boolean offer(PolicyOption policy, PrintWriter err, boolean yes)
-      throws IOException {
+  /** Protects the mesh on the way of another command, which ends if the operator does not agree. */
+  public static void require(PolicyOption policy, PrintWriter err, boolean yes) throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
       if (view.snapshot().isProtected()) {
-        return true;
+        return;
       }
     }
-    err.println("this mesh is not protected, so a stolen voter could forge its policy");
-    try {
-      err.println("protected policy in version " + new Protection(policy, err, err, yes).run());
-      return true;
-    } catch (ConfigException e) {
-      err.println("warning: " + e.getMessage());
-      return false;
-    }
+    err.println("this mesh is not protected yet, so a stolen voter could forge its policy");
+    err.println("protected policy in version " + new Protection(policy, err, err, yes).run());
   }
 
   /** Signs all policy, and returns the version from which it is protected. */
   long run() throws IOException {
-    requireUpgradedVoters();
     for (int pass = 0; pass < MAX_PASSES; pass++) {
       try (PolicyView view = policy.openWithMakers(false)) {
         List<Resource> open = missingIn(signed, view.snapshot());
@@ -94,26 +80,6 @@ public final class Protection {
     }
     throw new ConfigException(
         "policy kept changing while it was signed; run this again while nobody changes it");
-  }
-
-  private void requireUpgradedVoters() {
-    try (var client = policy.node.connect()) {
-      PolicyStatuses all = PolicyStatuses.ask(policy.node, client, nodes -> List.of());
-      if (!all.here().hasProtected()) {
-        throw new ConfigException("this node runs a release before 0.5; upgrade all nodes first");
-      }
-      for (String voter : all.here().getVotersList()) {
-        PolicyStatusResponse status = all.answers().get(voter);
-        if (status == null || !status.hasProtected()) {
-          throw new ConfigException(
-              status == null
-                  ? "voter %s does not answer, so its release is unknown; bring it back, or wait until it is replaced"
-                      .formatted(all.name(voter))
-                  : "voter %s runs a release before 0.5; upgrade it first"
-                      .formatted(all.name(voter)));
-        }
-      }
-    }
   }
 
   /** Leaves out the mesh key, which no operator can read. The last commit replaces it. */
@@ -144,7 +110,7 @@ public final class Protection {
     out.flush();
     if (!yes && !Terminal.confirms("sign them?")) {
       throw new ConfigException(
-          "nothing is protected yet; remove what you do not recognize, then confirm at a terminal or pass --yes");
+          "nothing is protected yet; revoke the nodes, operators, keys and tokens that you do not recognize, then confirm at a terminal or pass --yes");
     }
   }
 

@@ -36,6 +36,9 @@ final class UndoCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     long version;
     try (PolicyView view = policy.openExcerpt()) {
+      if (UpgradeStep.isFinished(view.snapshot())) {
+        throw new ConfigException(UpgradeStep.FINISHED);
+      }
       Resource current =
           view.find(UpgradeStepCommand.UPGRADE)
               .orElseThrow(
@@ -44,8 +47,7 @@ final class UndoCommand implements Callable<Integer> {
                           "policy has no Upgrade to undo; go back with `rhizome upgrade OLDER --downgrade-from VERSION`"));
       ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
       version = view.snapshot().version();
-      if (!UpgradeStep.isUndo(
-          fields, UpgradeStep.inForce(current, view.find(UpgradeStep.KEY).orElse(null)))) {
+      if (!UpgradeStep.isUndo(view.snapshot())) {
         UpgradeStepCommand.asNewAttempt(fields, view)
             .put(
                 "release", UpgradeStep.numberOf(fields.path("release").asText()) + UpgradeStep.UNDO)

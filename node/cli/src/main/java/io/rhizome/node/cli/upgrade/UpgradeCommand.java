@@ -46,12 +46,11 @@ import picocli.CommandLine.Spec;
       UpgradeStepCommand.Resume.class,
       UpgradeStepCommand.Complete.class,
       UndoCommand.class,
+      FinishCommand.class,
       ProbeCommand.class
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private static final List<String> DEFAULT_WAVES = List.of("5%", "25%");
-  private static final String UNPROTECTED =
-      "warning: this upgrade leaves the mesh unprotected; run in a terminal: rhizome policy protect";
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -109,31 +108,20 @@ public final class UpgradeCommand implements Callable<Integer> {
     if (files.isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "missing a package, or a command: status, stop, resume, complete or undo");
+          "missing a package, or a command: status, stop, resume, complete, undo or finish");
     }
     PrintWriter err = spec.commandLine().getErr();
     long version;
-    boolean isProtected;
     try (Packages packages = new Packages()) {
       for (Path file : files) {
         packages.add(file);
       }
       List<Release> releases = packages.releases(downgradeFrom);
-      isProtected = Protection.offer(policy, err, yes);
-      if (!isProtected) {
-        err.println(UNPROTECTED);
-      }
+      Protection.require(policy, err, yes);
       version = begin(releases, packages);
     }
     UpgradeWatch watch = new UpgradeWatch(policy.node, spec.commandLine(), policy.json);
-    try {
-      return noWait ? watch.show() : watch.follow(version);
-    } finally {
-      // The upgrade's progress has pushed the first warning out of sight.
-      if (!isProtected) {
-        err.println(UNPROTECTED);
-      }
-    }
+    return noWait ? watch.show() : watch.follow(version);
   }
 
   /** Sends the files, writes the Upgrade, and returns that version of policy. */

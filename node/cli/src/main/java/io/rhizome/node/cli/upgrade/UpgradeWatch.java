@@ -159,10 +159,25 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
 
   private void print(UpgradeStatus status) {
     PrintWriter out = command.getOut();
-    if (json || status.getPhase().equals("NONE")) {
-      out.println(json ? Json.document(Json.of(status)) : NO_UPGRADE);
+    if (json) {
+      out.println(Json.document(Json.of(status)));
       return;
     }
+    if (status.getPhase().equals("NONE")) {
+      out.println(NO_UPGRADE);
+    } else {
+      printNodes(status, out);
+    }
+    if (status.getFinish().equals("DUE")) {
+      out.println(
+          "every node has left release 0.6; once you no longer need the way back: rhizome upgrade finish");
+    } else if (status.getFinish().equals("BLOCKED")) {
+      out.println(
+          "`rhizome upgrade finish` must wait: " + Printable.escape(status.getFinishObstacle()));
+    }
+  }
+
+  private static void printNodes(UpgradeStatus status, PrintWriter out) {
     out.println(Printable.escape(headline(status)));
     if (!status.getWaitingFor().isEmpty()) {
       out.println("waiting: " + Printable.escape(status.getWaitingFor()));

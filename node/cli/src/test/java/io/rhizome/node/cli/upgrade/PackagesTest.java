@@ -142,7 +142,7 @@ final class PackagesTest {
   }
 
   @Test
-  void anUpgradeThatLeavesTheMeshUnprotectedNamesTheCommand() throws Exception {
+  void anUpgradeDoesNotBeginUntilTheOperatorHasProtectedTheMesh() throws Exception {
     Path file = Files.write(directory.resolve("rhizome.tar.gz"), tar("rhizome/", X86));
     FakeNode node = new FakeNode(directory);
     try {
@@ -153,8 +153,12 @@ final class PackagesTest {
       assertThat(CliRun.of("apply", "-f", tenant.toString(), "--node", node.address, key).status())
           .isZero();
 
-      assertThat(CliRun.of("upgrade", file.toString(), "--node", node.address, key).err())
-          .contains("leaves the mesh unprotected; run in a terminal: rhizome policy protect");
+      CliRun upgrade = CliRun.of("upgrade", file.toString(), "--node", node.address, key);
+
+      assertThat(upgrade.status()).isNotZero();
+      assertThat(upgrade.err())
+          .contains("Tenant/acme", "nothing is protected yet", "pass --yes")
+          .doesNotContain("sent the");
     } finally {
       node.stop();
     }

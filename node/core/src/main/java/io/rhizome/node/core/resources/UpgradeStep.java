@@ -4,6 +4,8 @@ package io.rhizome.node.core.resources;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.hash.Hashing;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +25,12 @@ public final class UpgradeStep {
    */
   public static final String UNDO = "-undo";
 
+  /** The reason why nodes do not go back to release 0.6. */
+  public static final String FINISHED =
+      "the upgrade cannot be undone, because `rhizome upgrade finish` has ended it: release 0.6 cannot read what nodes have written since";
+
+  private static final ResourceKey UPGRADE = new ResourceKey(Kind.UPGRADE.text(), "mesh");
+
   private UpgradeStep() {}
 
   /** Returns the number in the field {@code release}, without the mark of an undo. */
@@ -35,6 +43,30 @@ public final class UpgradeStep {
     return upgrade.path("release").asText().endsWith(UNDO)
         && step.path("verdict").asText().equals("stop")
         && step.path("attempt").asLong() == upgrade.path("attempt").asLong(1);
+  }
+
+  /** True if a policy asks nodes to go back. */
+  public static boolean isUndo(PolicySnapshot policy) {
+    Resource upgrade = policy.resources().get(UPGRADE);
+    return upgrade != null
+        && isUndo(
+            CanonicalJson.read(upgrade.body()), inForce(upgrade, policy.resources().get(KEY)));
+  }
+
+  /** True if the operator has finished the last upgrade. One that began later can be undone. */
+  public static boolean isFinished(PolicySnapshot policy) {
+    Resource mark = policy.resources().get(PolicySnapshot.UPGRADE_FINISHED);
+    Resource upgrade = policy.resources().get(UPGRADE);
+    return mark != null && (upgrade == null || upgrade.version() < mark.version());
+  }
+
+  /** True if a change would undo an upgrade that is finished. */
+  public static boolean undoesFinished(PolicySnapshot policy, Change change) {
+    String body = change.body();
+    return body != null
+        && change.key().equals(UPGRADE)
+        && isFinished(policy)
+        && CanonicalJson.read(body).path("release").asText().endsWith(UNDO);
   }
 
   /** Returns the spec of the step in force: the stored one, unless that is of another upgrade. */

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class MeshLimits {
   private static final String TIDY =
-      "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates, and `rhizome policy expand` frees the room of retired nodes";
+      "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates, and after an upgrade from 0.6, `rhizome upgrade finish` frees the room of retired nodes";
 
   private static final GrowthLimit NODES =
       new GrowthLimit(

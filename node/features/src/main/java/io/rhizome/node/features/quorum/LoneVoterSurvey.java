@@ -7,7 +7,6 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.features.quorum.peers.PeerPolicy;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,14 +80,8 @@ final class LoneVoterSurvey {
 
   private void onAnswers(
       List<PeerPolicy> answers, int others, PolicySnapshot copy, Runnable confirm) {
-    Optional<PeerPolicy> differing =
-        answers.stream()
-            .filter(answer -> answer.voters().stream().anyMatch(voter -> !voter.equals(self)))
-            .max(Comparator.comparingLong(PeerPolicy::version));
-    // In a protected mesh, only the warrants that this node has signed lead it to other voters.
-    if (differing.isPresent() && !copy.isProtected()) {
-      stores.follower().onNewVoters(List.copyOf(differing.get().voters()));
-    } else if (differing.isEmpty()
+    // A peer's word is no proof, so only the warrants that this node has signed lead it to others.
+    if (answers.stream().flatMap(answer -> answer.voters().stream()).allMatch(self::equals)
         && !copy.isExcerpt()
         && answers.size() == others
         && answers.stream().allMatch(answer -> answer.version() <= copy.version())) {

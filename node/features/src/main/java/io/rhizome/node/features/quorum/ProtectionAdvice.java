@@ -23,7 +23,7 @@ public final class ProtectionAdvice {
             ProblemKind.POLICY_UNPROTECTED.of(
                 "policy",
                 "",
-                "nodes take policy from the voters unverified, so a stolen voter could take over the mesh",
+                "the mesh is not protected, so a stolen voter could take it over; joins, new keys and certificates, and changes of documents are refused",
                 "review and sign policy: `rhizome policy protect`"))
         : Optional.empty();
   }

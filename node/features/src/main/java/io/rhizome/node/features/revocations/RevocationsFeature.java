@@ -111,10 +111,8 @@ public final class RevocationsFeature implements Feature {
   }
 
   private void onView(MembershipView view) {
-    if (node.enrolled().current().isProtected()) {
-      schedule.onView(nanos(), view, partners(view).partners());
-      driver.wake();
-    }
+    schedule.onView(nanos(), view, partners(view).partners());
+    driver.wake();
   }
 
   private void onGrowth(Revocations.Source source) {

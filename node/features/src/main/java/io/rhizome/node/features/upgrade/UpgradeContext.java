@@ -5,6 +5,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -31,6 +32,8 @@ public interface UpgradeContext extends FeatureContext {
   Membership membership();
 
   KnownMembers members();
+
+  PolicyEnrolledMembers enrolled();
 
   PeerCalls peers();
 

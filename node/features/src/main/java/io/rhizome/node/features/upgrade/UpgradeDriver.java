@@ -112,6 +112,7 @@ final class UpgradeDriver implements AutoCloseable {
     parts = new Switch.Parts(node, mesh, directory, turns, this::runBetweenRounds, restart);
     farFetchDueNanos = node.runtime().nanos();
     node.advertisement().setMeasured(UpgradeLabel.NAME, file.label());
+    advertiseRelease();
     node.models()
         .releases()
         .attach(
@@ -171,6 +172,7 @@ final class UpgradeDriver implements AutoCloseable {
               policyChanged = true;
               wake();
             });
+    node.enrolled().onUpgradeFinished(this::wake);
     node.membership()
         .onChange(
             view -> {
@@ -233,6 +235,22 @@ final class UpgradeDriver implements AutoCloseable {
     return problems;
   }
 
+  private boolean isUnfinished() {
+    return node.enrolled().current().policy().version() > 0 && !node.enrolled().isUpgradeFinished();
+  }
+
+  private Optional<String> findObstacleToFinish() {
+    return FinishCheck.obstacle(
+        node.policy().snapshot(), node.members().all(), node.members().far().mayExist());
+  }
+
+  private void advertiseRelease() {
+    node.advertisement()
+        .setMeasured(
+            FinishCheck.LABEL,
+            isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
+  }
+
   Optional<UpgradeLabel> label() {
     return Optional.ofNullable(published);
   }
@@ -259,7 +277,10 @@ final class UpgradeDriver implements AutoCloseable {
           long version = node.policy().snapshot().version();
           readPolicy();
           boolean atLeaf = node.members().far().mayExist();
+          Optional<String> obstacle = isUnfinished() ? findObstacleToFinish() : Optional.empty();
           return UpgradeReports.status(attempt, mesh, atLeaf)
+              .setFinish(obstacle.isPresent() ? "BLOCKED" : isUnfinished() ? "DUE" : "FINISHED")
+              .setFinishObstacle(obstacle.orElse(""))
               .setPolicyVersion(version)
               .setAtLeaf(atLeaf)
               .build();
@@ -584,6 +605,7 @@ final class UpgradeDriver implements AutoCloseable {
   private void publish() {
     long now = node.runtime().nanos();
     Attempt current = attempt;
+    advertiseRelease();
     published = current == null ? null : current.label();
     runningAttempt = current != null && current.isRunning() ? current.document().attempt() : "";
     if (current != null || node.policy().snapshot().version() > 0) {

@@ -16,16 +16,13 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class LoneVoterSurveyTest {
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void onlyInAMeshThatIsNotProtectedDoesAPeersWordNameTheVoters(
-      boolean isProtected, @TempDir Path dir) throws IOException {
-    SignedMesh mesh = new SignedMesh(dir, isProtected);
+  @Test
+  void aPeersWordNeitherNamesTheVotersNorConfirmsTheCopy(@TempDir Path dir) throws IOException {
+    SignedMesh mesh = new SignedMesh(dir, true);
     NodeId self = mesh.first.nodeId();
     NodeId peer = mesh.second.nodeId();
     StateDirectory policy = StateDirectory.open(dir.resolve("policy"));
@@ -51,7 +48,7 @@ final class LoneVoterSurveyTest {
     new LoneVoterSurvey(self, ports, exchange, stores, time).start(() -> confirmed.set(true));
     time.pass(Duration.ofSeconds(1));
 
-    assertThat(stores.active().status().voters()).containsExactly(isProtected ? self : peer);
+    assertThat(stores.active().status().voters()).containsExactly(self);
     assertThat(confirmed).isFalse();
   }
 }

@@ -56,11 +56,9 @@ final class EntryRules {
   private static void requireSameSite(PolicySnapshot policy, ResourceKey key, String body)
       throws PolicyException {
     Resource held = policy.resources().get(key);
-    if (policy.isProtected()
-        && held != null
-        && !SitePatterns.siteIn(held.body()).equals(SitePatterns.siteIn(body))) {
+    if (held != null && !SitePatterns.siteIn(held.body()).equals(SitePatterns.siteIn(body))) {
       throw MeshRules.denied(
-          "%s is at site '%s', and cannot move to '%s' in a protected mesh; retire it, and let it join there"
+          "%s is at site '%s', and cannot move to '%s'; retire it, and let it join there"
               .formatted(key, SitePatterns.siteIn(held.body()), SitePatterns.siteIn(body)));
     }
   }

@@ -7,6 +7,7 @@ import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
@@ -222,6 +223,9 @@ public final class MeshRules implements ProposalGuard {
     String body = change.body();
     if (kind.isEmpty()) {
       declared.check(change);
+      if (UpgradeStep.undoesFinished(policy, change)) {
+        throw denied(UpgradeStep.FINISHED);
+      }
     } else if (body == null) {
       if (kind.get() == EnrollmentKind.MESH_KEY) {
         throw denied("there must be a mesh key; replace it with: rhizome mesh rotate-key");

@@ -56,6 +56,7 @@ public record RevokingStore(
   public CompletionStage<Long> propose(Proposal proposal) {
     try {
       revocations.check(proposal);
+      UnprotectedPolicy.check(snapshot(), proposal);
     } catch (PolicyException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -121,11 +122,15 @@ public record RevokingStore(
     return change.key().equals(EnrollmentKind.MESH_KEY.only());
   }
 
-  /** Other changes must not take effect in part. A node that is revoked could spread nothing. */
+  /**
+   * Other changes must not take effect in part. A node that is revoked could spread nothing. The
+   * end of an upgrade is not urgent, and only the voters can order it against an undo.
+   */
   private boolean mayHold(Proposal proposal) {
     Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
     return proposal.proof().by() == Proof.By.OPERATOR
         && !revoked.isEmpty()
+        && !revoked.contains(PolicySnapshot.UPGRADE_FINISHED)
         && !revoked.contains(EnrollmentKind.REVOKED.key(self))
         && proposal.changes().stream()
             .allMatch(change -> RevokedCredentials.isPartOfRevocation(change) || isMeshKey(change));

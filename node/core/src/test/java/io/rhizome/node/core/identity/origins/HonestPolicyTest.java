@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
@@ -176,6 +177,26 @@ class HonestPolicyTest {
     assertThatCode(() -> mesh.verifier.accept(before, mesh.store.image()))
         .doesNotThrowAnyException();
     assertThatThrownBy(this::protect).hasMessageContaining("protected once");
+  }
+
+  @Test
+  void aFounderThatHasOnlyItsRosterTakesAProtectionThatItsOperatorSignedLater() throws IOException {
+    mesh = new SignedMesh(Files.createDirectory(dir.resolve("older")), false);
+    operator = mesh.operator;
+    Founding founding =
+        new Founding(mesh.id, mesh.store.image().records().get(0).changes())
+            .protectedBy(List.of(SignedMesh.entry("operator", operator)));
+    Enrollments fromRoster = Enrollments.of(founding.policy());
+    MeshVerifier late = new MeshVerifier(mesh.id, () -> fromRoster, () -> 0, (sender, why) -> {});
+    assertThat(fromRoster.isUpgradeFinished()).isFalse();
+    assertThatThrownBy(() -> late.checkReceived(PolicyImage.EMPTY, mesh.store.image()))
+        .hasMessageContaining("this policy is not");
+
+    mesh.store.snapshot().resources().values().forEach(this::endorse);
+    protect();
+
+    assertThatCode(() -> late.checkReceived(PolicyImage.EMPTY, mesh.store.image()))
+        .doesNotThrowAnyException();
   }
 
   @Test

@@ -29,7 +29,9 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -51,18 +53,27 @@ public final class SignedMesh {
   private final Path dir;
   private final Random random = new Random(1);
 
-  /** Founds the mesh. */
+  /** Founds the mesh, as release 0.4 did if it is not to be protected. */
   public SignedMesh(Path dir, boolean isProtected) throws IOException {
+    this(dir, isProtected, !isProtected);
+  }
+
+  /** Founds a protected mesh whose upgrade is not finished. */
+  public static SignedMesh ofLastRelease(Path dir) throws IOException {
+    return new SignedMesh(dir, true, true);
+  }
+
+  private SignedMesh(Path dir, boolean isProtected, boolean isEarlier) throws IOException {
     this.dir = dir;
     first = identity("first");
     second = identity("second");
     operator = identity("operator");
     MeshKey.create(dir.resolve("mesh.key"));
     List<Roster.Entry> operators = List.of(entry("operator", operator));
-    Founding plain =
-        Founding.of(
-            new Roster(List.of(entry("node-1", first), entry("node-2", second)), operators),
-            MeshKey.load(dir.resolve("mesh.key")));
+    Path roster = dir.resolve(Roster.FILE);
+    new Roster(List.of(entry("node-1", first), entry("node-2", second)), operators).write(roster);
+    Files.writeString(roster, isEarlier ? "# protect: true\n" : "", StandardOpenOption.APPEND);
+    Founding plain = Founding.of(Roster.load(roster), MeshKey.load(dir.resolve("mesh.key")));
     Founding founding = isProtected ? plain.protectedBy(operators) : plain;
     id = founding.mesh();
     Enrollments known = Enrollments.of(founding.policy());

@@ -291,7 +291,10 @@ final class RevocationsTest {
   }
 
   @Test
-  void aSignInIsRevokedAlthoughItHasFilledPolicy() {
+  void aSignInIsRevokedAlthoughItHasFilledPolicy() throws IOException {
+    // After the upgrade, revocations have room of their own.
+    mesh = SignedMesh.ofLastRelease(Files.createDirectory(dir.resolve("older")));
+    node = start();
     for (int i = 0; mesh.store.snapshot().resources().size() < PolicyLimits.MAX_RESOURCES; i++) {
       int room = PolicyLimits.MAX_RESOURCES - mesh.store.snapshot().resources().size();
       String prefix = "t" + i + "-";
@@ -598,7 +601,7 @@ final class RevocationsTest {
   }
 
   @Test
-  void retiredNodesTakeNoRoomFromOtherRevocationsNorFromAnExpandedPolicy() {
+  void retiredNodesTakeNoRoomFromOtherRevocationsNorFromPolicyAfterTheUpgrade() {
     RevokedBody retired = new RevokedBody("box", RevokedBody.RETIRED);
     Proposal retirement =
         mesh.sign(
@@ -622,14 +625,17 @@ final class RevocationsTest {
             SignedMesh.admission(EnrollmentKind.NODE, "a", mesh.first),
             SignedMesh.admission(EnrollmentKind.NODE, "b", mesh.second));
     assertThat(voter.decide(more, 0)).isInstanceOf(Decision.Refused.class);
-    for (Proposal next :
-        List.of(
-            mesh.byOperator(Change.put(RevocationRoom.MARK, retired.text(), Change.ABSENT)),
-            more)) {
-      voter.replay(((Decision.Commit) voter.decide(next, 0)).record());
+    PolicyImage before = voter.image();
+    for (ResourceKey mark : List.of(PolicySnapshot.UPGRADE_FINISHED, RevocationRoom.MARK)) {
+      voter.restore(before);
+      for (Proposal next :
+          List.of(mesh.byOperator(Change.put(mark, retired.text(), Change.ABSENT)), more)) {
+        voter.replay(((Decision.Commit) voter.decide(next, 0)).record());
+      }
+      assertThat(PolicyCodec.image(PolicyCodec.encode(voter.image())).snapshot().resources())
+          .hasSize(PolicyLimits.MAX_RESOURCES + 3);
+      assertThat(voter.snapshot().isUpgradeFinished()).isEqualTo(!mark.equals(RevocationRoom.MARK));
     }
-    assertThat(PolicyCodec.image(PolicyCodec.encode(voter.image())).snapshot().resources())
-        .hasSize(PolicyLimits.MAX_RESOURCES + 3);
   }
 
   @Test
