@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -13,30 +12,19 @@ import java.util.TreeMap;
  *
  * @param mesh the address for peers, over TCP (gRPC with mutual TLS) and UDP (gossip)
  * @param api the public gRPC address
- * @param cell an optional group name, which gossip carries but does not act on
  * @param labels free-form labels such as {@code name}, {@code site}, {@code region}, {@code tier}
  * @param models the models held, sorted by name and version
  */
 public record NodeState(
-    Endpoint mesh,
-    Endpoint api,
-    String cell,
-    SortedMap<String, String> labels,
-    List<Residency> models) {
-  /** Longest name of a cell, in bytes of UTF-8. */
-  public static final int MAX_CELL_BYTES = 32;
+    Endpoint mesh, Endpoint api, SortedMap<String, String> labels, List<Residency> models) {
 
   public NodeState {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     models = List.copyOf(models);
-    if (cell.getBytes(StandardCharsets.UTF_8).length > MAX_CELL_BYTES) {
-      throw new IllegalArgumentException(
-          "cell has at most " + MAX_CELL_BYTES + " bytes of UTF-8: '" + cell + "'");
-    }
   }
 
   /** Returns a copy with the given labels. */
   public NodeState withLabels(SortedMap<String, String> other) {
-    return new NodeState(mesh, api, cell, other, models);
+    return new NodeState(mesh, api, other, models);
   }
 }

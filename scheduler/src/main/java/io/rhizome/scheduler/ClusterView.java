@@ -67,9 +67,7 @@ public interface ClusterView {
     return ModelRunTimes.ONLY_MODEL;
   }
 
-  /**
-   * Returns the cost of a model at a node; null if it has reported none, as nodes of 0.5 do not.
-   */
+  /** Returns the cost of a model at a node; null if it has reported none. */
   default @Nullable Cost cost(NodeId id, String model) {
     return null;
   }
@@ -77,17 +75,6 @@ public interface ClusterView {
   /** True if the link to a node has a price or a cap, or is thin. */
   default boolean isMetered(NodeId id) {
     return node(id).filter(there -> there.place().pricePerGb() > 0).isPresent();
-  }
-
-  /**
-   * Returns no nodes. Routers of release 0.4 may still call it.
-   *
-   * @deprecated the node chooses the path to a holder; {@link #relays} tells its choice
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  default List<NodeId> detours(NodeId id) {
-    return List.of();
   }
 
   /**

@@ -26,20 +26,6 @@ public interface Router {
   /** The empty router payload, which is not sent. */
   byte[] NO_PAYLOAD = {};
 
-  /**
-   * The earlier name of {@link #MAX_PAYLOAD_BYTES}.
-   *
-   * @deprecated use that constant
-   */
-  @Deprecated int MAX_WORD_BYTES = MAX_PAYLOAD_BYTES;
-
-  /**
-   * The earlier name of {@link #NO_PAYLOAD}.
-   *
-   * @deprecated use that constant
-   */
-  @Deprecated byte[] NO_WORD = NO_PAYLOAD;
-
   /** The name that configuration uses, such as {@code power_of_two}. */
   String name();
 
@@ -110,7 +96,7 @@ public interface Router {
    *     a defect and is not sent
    */
   default byte[] payload(long nowNanos, String model, NodeId self) {
-    return word(nowNanos, model, self);
+    return NO_PAYLOAD;
   }
 
   /**
@@ -118,27 +104,7 @@ public interface Router {
    *
    * @param payload 1 to {@value #MAX_PAYLOAD_BYTES} unvalidated bytes; ignore a malformed payload
    */
-  default void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
-    onWord(nowNanos, model, peer, payload);
-  }
-
-  /**
-   * The earlier name of {@link #payload}, which calls this method unless it is overridden.
-   *
-   * @deprecated override {@link #payload}
-   */
-  @Deprecated
-  default byte[] word(long nowNanos, String model, NodeId self) {
-    return NO_PAYLOAD;
-  }
-
-  /**
-   * The earlier name of {@link #onPayload}, which calls this method unless it is overridden.
-   *
-   * @deprecated override {@link #onPayload}
-   */
-  @Deprecated
-  default void onWord(long nowNanos, String model, NodeId peer, byte[] word) {}
+  default void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {}
 
   /** Called about once per second. */
   default void onTick(long nowNanos) {}

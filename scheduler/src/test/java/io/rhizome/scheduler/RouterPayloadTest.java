@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.routers.RandomChoice;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
@@ -31,39 +29,6 @@ class RouterPayloadTest {
     public byte[] payload(long nowNanos, String model, NodeId self) {
       return new byte[count];
     }
-  }
-
-  /** A router that was written before the methods had their present names. */
-  @SuppressWarnings("deprecation")
-  private record Earlier(List<Integer> heard) implements Router {
-    @Override
-    public String name() {
-      return "earlier";
-    }
-
-    @Override
-    public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
-      return Candidates.of(request, view).refuse();
-    }
-
-    @Override
-    public byte[] word(long nowNanos, String model, NodeId self) {
-      return new byte[MAX_WORD_BYTES];
-    }
-
-    @Override
-    public void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
-      heard.add(word.length);
-    }
-  }
-
-  @Test
-  void aRouterWithTheEarlierMethodsStillSendsAndReceives() {
-    Earlier router = new Earlier(new ArrayList<>());
-
-    router.onPayload(0, MODEL, node(1), router.payload(0, MODEL, node(0)));
-
-    assertThat(router.heard()).containsExactly(64);
   }
 
   @Test

@@ -138,7 +138,7 @@ class SlowStartTest {
 
   private static Member member(int number, Status status, long starts, long refutations) {
     Endpoint address = new Endpoint("127.0.0.1", number);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     return new Member(node(number), status, (starts << 32) | refutations, state, MILLI);
   }
 

@@ -173,7 +173,7 @@ public final class Simulation {
   public static NodeState stateOf(String host) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("name", host);
-    return new NodeState(endpointOf(host), new Endpoint(host, API_PORT), "", labels, List.of());
+    return new NodeState(endpointOf(host), new Endpoint(host, API_PORT), labels, List.of());
   }
 
   /** Returns the gossip address of the named host. */

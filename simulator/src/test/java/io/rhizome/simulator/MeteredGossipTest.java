@@ -350,6 +350,6 @@ class MeteredGossipTest {
   private static void loadModel(SimNode node) {
     NodeState state = Simulation.stateOf(node.host());
     Residency model = new Residency("digits", 1, "0".repeat(64), Residency.State.READY);
-    node.publish(new NodeState(state.mesh(), state.api(), "", state.labels(), List.of(model)));
+    node.publish(new NodeState(state.mesh(), state.api(), state.labels(), List.of(model)));
   }
 }

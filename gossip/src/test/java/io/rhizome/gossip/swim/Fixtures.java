@@ -41,7 +41,7 @@ public final class Fixtures {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("name", "n" + node);
     return new NodeState(
-        endpoint(node), new Endpoint("n" + node, 8001), "", labels, residencies(1, models));
+        endpoint(node), new Endpoint("n" + node, 8001), labels, residencies(1, models));
   }
 
   public static List<Residency> residencies(int from, int count) {

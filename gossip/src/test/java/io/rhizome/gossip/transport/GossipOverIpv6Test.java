@@ -51,7 +51,7 @@ class GossipOverIpv6Test {
   }
 
   private void start(int node, String bind, Endpoint at, List<Endpoint> seeds) throws IOException {
-    NodeState state = new NodeState(at, at, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(at, at, new TreeMap<>(), List.of());
     loops.add(
         GossipLoop.start(
             new GossipLoop.Settings(

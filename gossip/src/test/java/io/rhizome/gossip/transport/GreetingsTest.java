@@ -281,7 +281,7 @@ class GreetingsTest {
   }
 
   private static NodeState state(int port) {
-    return new NodeState(at(port), at(port), "", new TreeMap<>(), List.of());
+    return new NodeState(at(port), at(port), new TreeMap<>(), List.of());
   }
 
   private static Endpoint at(int port) {

@@ -100,7 +100,7 @@ public final class GossipMembers implements AutoCloseable {
   public static NodeState state(Endpoint at, String word) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("word", word);
-    return new NodeState(at, at, "", labels, List.of());
+    return new NodeState(at, at, labels, List.of());
   }
 
   /** Returns whether the loop sees the node as usable, with the given address and label. */

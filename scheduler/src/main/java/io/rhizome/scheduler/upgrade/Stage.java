@@ -14,10 +14,7 @@ public enum Stage {
   READY,
   /** It restarts, or the release is on trial. */
   SWITCHING,
-  /**
-   * It runs the release, and its wave waits to see that last. Release 0.5 reads this as unknown,
-   * and waits too.
-   */
+  /** It runs the release, and its wave waits to see that last. */
   PROVING,
   DONE,
   /** It has gone back to the release before. */

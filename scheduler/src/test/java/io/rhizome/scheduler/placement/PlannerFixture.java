@@ -157,7 +157,7 @@ public final class PlannerFixture implements PlacementView {
                   id,
                   node.status,
                   (long) node.history.bootEpoch() << Integer.SIZE,
-                  new NodeState(address, address, "", node.labels, List.of()),
+                  new NodeState(address, address, node.labels, List.of()),
                   0));
         });
     return new MembershipView(id("a1"), 1, members);

@@ -128,7 +128,7 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
   private void publish(List<Residency> held) {
     resident = held;
     if (isRunning()) {
-      gossip.publish(new NodeState(state.mesh(), state.api(), "", state.labels(), held));
+      gossip.publish(new NodeState(state.mesh(), state.api(), state.labels(), held));
     }
   }
 

@@ -3,7 +3,6 @@ package io.rhizome.gossip.swim.records;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Relaying;
 import java.util.List;
 
@@ -12,19 +11,13 @@ import java.util.List;
  *
  * @param mesh the address for peers
  * @param api the address for clients
- * @param cell see {@link NodeState}
  * @param relays up to {@link #MAX_RELAYS} members to which the owner keeps streams open because it
  *     can only dial out or its UDP is blocked; empty if it is directly reachable
  * @param protocolMin the oldest supported gossip protocol, 1 to 255
  * @param protocolMax the newest supported gossip protocol, {@code protocolMin} to 255
  */
 public record Contact(
-    Endpoint mesh,
-    Endpoint api,
-    String cell,
-    List<NodeId> relays,
-    int protocolMin,
-    int protocolMax) {
+    Endpoint mesh, Endpoint api, List<NodeId> relays, int protocolMin, int protocolMax) {
   public static final int MAX_RELAYS = 3;
 
   public Contact {

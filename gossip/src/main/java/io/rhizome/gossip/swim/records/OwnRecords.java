@@ -91,8 +91,7 @@ public final class OwnRecords {
   }
 
   Contact contact() {
-    return new Contact(
-        state.mesh(), state.api(), state.cell(), relays, Member.OLDEST_PROTOCOL, Member.PROTOCOL);
+    return new Contact(state.mesh(), state.api(), relays, Member.OLDEST_PROTOCOL, Member.PROTOCOL);
   }
 
   /** The site of this node; empty if it has none. */
@@ -122,9 +121,7 @@ public final class OwnRecords {
     List<SignedRecord> records = new ArrayList<>();
     NodeState before = state;
     state = next;
-    if (!next.mesh().equals(before.mesh())
-        || !next.api().equals(before.api())
-        || !next.cell().equals(before.cell())) {
+    if (!next.mesh().equals(before.mesh()) || !next.api().equals(before.api())) {
       incarnation++;
       alive = signAlive();
       records.add(alive);

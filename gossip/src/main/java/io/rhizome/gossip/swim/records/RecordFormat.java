@@ -26,19 +26,20 @@ public final class RecordFormat {
   /** A node's labels, and the version floor below which its records are obsolete. */
   record Labels(long floor, SortedMap<String, String> labels) {}
 
+  /** An alive record has a text after its addresses, which has no use. */
+  private static final byte NO_TEXT = 0;
+
   private RecordFormat() {}
 
   static Bytes alive(Contact contact) {
     byte[] mesh = utf8(contact.mesh().host());
     byte[] api = utf8(contact.api().host());
-    byte[] cell = utf8(contact.cell());
     int relays = contact.relays().size() * NodeId.BYTES;
-    ByteBuffer out =
-        ByteBuffer.allocate(2 + 2 * 3 + mesh.length + api.length + 2 + cell.length + relays);
+    ByteBuffer out = ByteBuffer.allocate(2 + 2 * 3 + mesh.length + api.length + 2 + relays);
     out.put((byte) contact.protocolMin()).put((byte) contact.protocolMax());
     out.put((byte) mesh.length).put(mesh).putShort((short) contact.mesh().port());
     out.put((byte) api.length).put(api).putShort((short) contact.api().port());
-    out.put((byte) cell.length).put(cell).put((byte) contact.relays().size());
+    out.put(NO_TEXT).put((byte) contact.relays().size());
     contact.relays().forEach(relay -> out.put(relay.bytes()));
     return Bytes.of(out.array());
   }
@@ -51,14 +52,14 @@ public final class RecordFormat {
           int max = in.get() & 0xff;
           Endpoint mesh = readEndpoint(in);
           Endpoint api = readEndpoint(in);
-          String cell = text(in, in.get() & 0xff);
+          var unused = text(in, in.get() & 0xff);
           List<NodeId> relays = new ArrayList<>();
           for (int left = in.get() & 0xff; left > 0; left--) {
             byte[] relay = new byte[NodeId.BYTES];
             in.get(relay);
             relays.add(NodeId.of(relay));
           }
-          return new Contact(mesh, api, cell, relays, min, max);
+          return new Contact(mesh, api, relays, min, max);
         });
   }
 

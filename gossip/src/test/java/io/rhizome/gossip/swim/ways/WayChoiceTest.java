@@ -66,7 +66,7 @@ final class WayChoiceTest {
               new LinkList(LinkList.Need.NEAR, false, List.copyOf(links.values())).encode(700);
           NodeState state =
               new NodeState(
-                  address, address, "", new TreeMap<>(Map.of(LinkList.LABEL, label)), List.of());
+                  address, address, new TreeMap<>(Map.of(LinkList.LABEL, label)), List.of());
           members.add(
               new Member(
                   id(node),

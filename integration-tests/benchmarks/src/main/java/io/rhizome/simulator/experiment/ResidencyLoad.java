@@ -49,6 +49,6 @@ final class ResidencyLoad {
     NodeState plain = Simulation.stateOf(node.host());
     List<Residency> models = loaded.get(last) ? List.of() : List.of(MODEL);
     loaded.flip(last);
-    node.publish(new NodeState(plain.mesh(), plain.api(), plain.cell(), plain.labels(), models));
+    node.publish(new NodeState(plain.mesh(), plain.api(), plain.labels(), models));
   }
 }

@@ -155,7 +155,7 @@ final class SimulatedFleet {
     SimNode node =
         simulation.start(
             host,
-            new NodeState(plain.mesh(), plain.api(), "", labels, models),
+            new NodeState(plain.mesh(), plain.api(), labels, models),
             Stream.concat(seeds.stream(), moreSeeds.stream()).toList());
     node.setLinks(new Links(site));
     return node;

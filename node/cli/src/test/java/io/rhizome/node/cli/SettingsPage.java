@@ -127,9 +127,6 @@ final class SettingsPage {
                   + " address](joining.md#addresses-and-discovery)"),
           Map.entry("mesh.bind", "the listen address for peers"),
           Map.entry(
-              "mesh.cell",
-              "a group name of at most 32 bytes; gossip carries it, but it has no effect yet"),
-          Map.entry(
               "mesh.discover",
               "[multicast DNS](joining.md#addresses-and-discovery): `auto` in private networks, `mdns` in any, or `none`"),
           Map.entry("mesh.port", "the port for peers, TCP and UDP"),

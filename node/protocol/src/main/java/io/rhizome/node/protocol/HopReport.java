@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * optional alternative: id (32), inFlight (4), limit (4), queue (8), service (8), age (8)
  * optional router payload: name length (1), name in UTF-8, payload length (1), payload
  * optional time of the model: tag = 77 (1), modelNanos (8)
- * optional timing: tag = 84 (1), the five parts of a RequestTiming in microseconds (4 each)
+ * optional timing: tag = 84 (1), the four parts of a RequestTiming in microseconds (4 each), unused (4)
  * optional cost: tag = 67 (1), the four fields of a ModelCost (8 each)
  * </pre>
  *
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * @param payload the payload from the receiver's router to the sender's, or null
  * @param modelNanos the mean run time of the requested model; -1 if unknown; 0 if the receiver has
  *     run no other model
- * @param timing the parts of an answered unary request's time; null from nodes up to 0.5
- * @param cost the cost of the requested model; null if it is unknown, and from nodes up to 0.5
+ * @param timing the parts of an answered unary request's time, or null
+ * @param cost the cost of the requested model; null if it is unknown
  */
 public record HopReport(
     Outcome outcome,

@@ -22,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param preparationNanos the work around the model, such as parsing, tokenizing and decoding
  *     images
  * @param modelNanos the run of the model
- * @param peerNanos the time at a node of 0.5 or older, which reports no parts
  */
 public record RequestTiming(
-    long networkNanos, long queueNanos, long preparationNanos, long modelNanos, long peerNanos) {
-  public static final RequestTiming ZERO = new RequestTiming(0, 0, 0, 0, 0);
+    long networkNanos, long queueNanos, long preparationNanos, long modelNanos) {
+  public static final RequestTiming ZERO = new RequestTiming(0, 0, 0, 0);
 
   /** The name of the HTTP header. */
   public static final String HEADER = "server-timing";
@@ -39,10 +38,10 @@ public record RequestTiming(
   public static final Metadata.Key<String> WANTED =
       Metadata.Key.of("rhizome-timing", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** The four parts are followed by an unused word. */
   static final int ENCODED_BYTES = 5 * Integer.BYTES;
 
-  private static final List<String> NAMES =
-      List.of("network", "queue", "preparation", "model", "peer");
+  private static final List<String> NAMES = List.of("network", "queue", "preparation", "model");
   private static final String DURATION = ";dur=";
   private static final int MAX_HEADER_LENGTH = 512;
 
@@ -54,7 +53,6 @@ public record RequestTiming(
     queueNanos = bounded(queueNanos);
     preparationNanos = bounded(preparationNanos);
     modelNanos = bounded(modelNanos);
-    peerNanos = bounded(peerNanos);
   }
 
   private static long bounded(long nanos) {
@@ -62,15 +60,11 @@ public record RequestTiming(
   }
 
   public static RequestTiming ofModel(long nanos) {
-    return new RequestTiming(0, 0, 0, nanos, 0);
-  }
-
-  public static RequestTiming ofOlderPeer(long nanos) {
-    return new RequestTiming(0, 0, 0, 0, nanos);
+    return new RequestTiming(0, 0, 0, nanos);
   }
 
   public long totalNanos() {
-    return networkNanos + queueNanos + preparationNanos + modelNanos + peerNanos;
+    return networkNanos + queueNanos + preparationNanos + modelNanos;
   }
 
   public RequestTiming plus(RequestTiming other) {
@@ -78,38 +72,34 @@ public record RequestTiming(
         networkNanos + other.networkNanos,
         queueNanos + other.queueNanos,
         preparationNanos + other.preparationNanos,
-        modelNanos + other.modelNanos,
-        peerNanos + other.peerNanos);
+        modelNanos + other.modelNanos);
   }
 
   /** Counts the unexplained rest of a duration as network time. */
   public RequestTiming withRestAsNetwork(long elapsedNanos) {
-    return plus(new RequestTiming(elapsedNanos - totalNanos(), 0, 0, 0, 0));
+    return plus(new RequestTiming(elapsedNanos - totalNanos(), 0, 0, 0));
   }
 
   /** Counts the unexplained rest of a duration as queue time. */
   public RequestTiming withRestAsQueue(long elapsedNanos) {
-    return plus(new RequestTiming(0, elapsedNanos - totalNanos(), 0, 0, 0));
+    return plus(new RequestTiming(0, elapsedNanos - totalNanos(), 0, 0));
   }
 
   /** Counts the unexplained rest of a duration as preparation. */
   public RequestTiming withRestAsPreparation(long elapsedNanos) {
-    return plus(new RequestTiming(0, 0, elapsedNanos - totalNanos(), 0, 0));
+    return plus(new RequestTiming(0, 0, elapsedNanos - totalNanos(), 0));
   }
 
   private long[] parts() {
-    return new long[] {networkNanos, queueNanos, preparationNanos, modelNanos, peerNanos};
+    return new long[] {networkNanos, queueNanos, preparationNanos, modelNanos};
   }
 
-  /** Returns the header's value, in milliseconds. It has {@code model} or {@code peer} or both. */
+  /** Returns the header's value, in milliseconds. */
   public String header() {
     StringBuilder text = new StringBuilder(96);
     long[] parts = parts();
     for (int i = 0; i < parts.length; i++) {
       String name = NAMES.get(i);
-      if (parts[i] == 0 && name.equals(peerNanos == 0 ? "peer" : "model")) {
-        continue;
-      }
       long micros = parts[i] / 1_000;
       text.append(i == 0 ? "" : ", ").append(name).append(DURATION).append(micros / 1_000);
       text.append('.').append(micros / 100 % 10).append(micros / 10 % 10).append(micros % 10);
@@ -147,17 +137,20 @@ public record RequestTiming(
         }
       }
     }
-    return new RequestTiming(parts[0], parts[1], parts[2], parts[3], parts[4]);
+    return new RequestTiming(parts[0], parts[1], parts[2], parts[3]);
   }
 
   void encode(ByteBuffer out) {
     for (long nanos : parts()) {
       out.putInt((int) (nanos / 1_000));
     }
+    out.putInt(0);
   }
 
   static RequestTiming decode(ByteBuffer in) {
-    return new RequestTiming(nanos(in), nanos(in), nanos(in), nanos(in), nanos(in));
+    RequestTiming timing = new RequestTiming(nanos(in), nanos(in), nanos(in), nanos(in));
+    in.position(in.position() + Integer.BYTES);
+    return timing;
   }
 
   private static long nanos(ByteBuffer in) {

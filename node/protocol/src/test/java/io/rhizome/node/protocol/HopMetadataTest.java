@@ -32,7 +32,7 @@ class HopMetadataTest {
 
   @Test
   void theTimingFollowsAllThatOlderNodesRead() throws MalformedException {
-    RequestTiming timing = new RequestTiming(1_000, 2_000, 3_000, 3_600_000_000_000L, 5_000);
+    RequestTiming timing = new RequestTiming(1_000, 2_000, 3_000, 3_600_000_000_000L);
     for (long modelNanos : new long[] {0, 900}) {
       HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4, null, null, modelNanos);
       for (HopReport older :

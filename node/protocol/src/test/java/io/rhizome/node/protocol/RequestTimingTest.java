@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class RequestTimingTest {
-  private static final RequestTiming TIMING =
-      new RequestTiming(412_000, 7_000, 0, 1_234_050_000, 0);
+  private static final RequestTiming TIMING = new RequestTiming(412_000, 7_000, 0, 1_234_050_000);
 
   @Test
   void writesAndReadsMilliseconds() {

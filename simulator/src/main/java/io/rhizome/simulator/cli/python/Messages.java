@@ -69,17 +69,6 @@ final class Messages {
     return StreamSupport.stream(array.spliterator(), false).map(JsonNode::asText).toList();
   }
 
-  /**
-   * Returns a message for a copy of the module from release 0.5, which refuses the later fields.
-   */
-  static JsonNode withoutNewFields(ObjectNode message) {
-    JsonNode tree = parse(format(message));
-    for (String field : List.of("deadline_ms", "token_ms", "answer_tokens")) {
-      tree.findParents(field).forEach(parent -> ((ObjectNode) parent).remove(field));
-    }
-    return tree;
-  }
-
   static ObjectNode of(String type, Agent.News news) {
     return of(type)
         .putPOJO("outcomes", news.outcomes())

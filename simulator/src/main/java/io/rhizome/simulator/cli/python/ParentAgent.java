@@ -26,8 +26,8 @@ public final class ParentAgent implements Agent {
   private final PrintWriter out;
   private News lastNews = new News(List.of(), List.of(), List.of());
 
-  /** The optional methods of this run's routers; null for a module of release 0.5. */
-  private @Nullable List<String> methods;
+  /** The optional methods of this run's routers. */
+  private List<String> methods = List.of();
 
   /** The latest message from Python. It has no type once the input has ended. */
   private JsonNode received = Messages.parse("");
@@ -47,7 +47,7 @@ public final class ParentAgent implements Agent {
   public void serve(Variant variant) throws IOException {
     exchange(Messages.of("ready").put("protocol", Messages.PROTOCOL));
     while (Messages.hasType(received, "reset")) {
-      methods = received.has("methods") ? Messages.texts(received.path("methods")) : null;
+      methods = Messages.texts(received.path("methods"));
       try {
         Map<String, Object> results = variant.measure(received.path("seed").asLong());
         exchange(Messages.of("end", lastNews).putPOJO("results", results));
@@ -64,7 +64,7 @@ public final class ParentAgent implements Agent {
 
   @Override
   public boolean hasMethod(String name) {
-    return methods != null && methods.contains(name);
+    return methods.contains(name);
   }
 
   @Override
@@ -104,7 +104,7 @@ public final class ParentAgent implements Agent {
   }
 
   private void send(ObjectNode message) {
-    out.println(Messages.format(methods == null ? Messages.withoutNewFields(message) : message));
+    out.println(Messages.format(message));
     out.flush();
   }
 }

@@ -68,7 +68,7 @@ final class GossipProcess {
                 GossipConfig.defaults(),
                 new SimAuthority(id(number)),
                 Integer.parseInt(args[3]),
-                new NodeState(self, self, "", labels, List.of()),
+                new NodeState(self, self, labels, List.of()),
                 IntStream.rangeClosed(1, SEEDS)
                     .filter(seed -> seed != number)
                     .mapToObj(seed -> endpoint(firstPort, seed))

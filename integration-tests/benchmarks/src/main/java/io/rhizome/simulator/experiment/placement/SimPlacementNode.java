@@ -48,7 +48,7 @@ final class SimPlacementNode implements SimPlacementDriver.Host {
             model -> SimModels.COSTS,
             held -> {
               if (gossip.isRunning()) {
-                gossip.publish(new NodeState(state.mesh(), state.api(), "", labels, held));
+                gossip.publish(new NodeState(state.mesh(), state.api(), labels, held));
               }
             });
     driver = new SimPlacementDriver(mesh.simulation, this, models, mesh.policy);

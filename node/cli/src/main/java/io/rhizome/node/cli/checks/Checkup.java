@@ -40,7 +40,7 @@ public final class Checkup {
               "identity\\.(authority|meshKey|roster)",
               "jobs\\.(dataPort|enabled|forced|forgetNodeAfter|maxBytes|port)",
               "log\\.(format|slowRequests)",
-              "mesh\\.(advertise|bind|cell|discover|port)",
+              "mesh\\.(advertise|bind|discover|port)",
               "policy\\.replaceVoterAfter|power\\.(idleWatts|maxWatts)|transfer\\.maxRate",
               "request\\.(defaultTimeout|maxBytes|streamIdleTimeout)",
               "storage\\.(encrypted|sealKey)",

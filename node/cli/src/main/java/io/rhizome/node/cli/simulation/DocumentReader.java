@@ -30,7 +30,6 @@ public final class DocumentReader implements SimulatedPolicy.Reader {
     ResourceDocument.requireDistinct(documents);
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     for (ResourceDocument document : documents) {
-      document.warnings().forEach(warning -> warn.accept("warning: " + warning));
       if (SIMULATED_KINDS.contains(document.key().kind())) {
         resources.put(document.key(), new Resource(document.key(), 1, document.body(), "", 0));
       } else {

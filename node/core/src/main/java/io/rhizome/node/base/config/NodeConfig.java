@@ -2,14 +2,12 @@
 package io.rhizome.node.base.config;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.NodeState;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.text.Printable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * @param http the HTTP port for clients
  * @param seeds {@code seeds}; mesh addresses to join through, which may include this node's
  * @param discover {@code mesh.discover}; whether the node uses multicast DNS
- * @param cell {@code mesh.cell}; an optional group name without any effect
  * @param labels {@code labels}; custom labels; region, site and tier are set at admission instead
  * @param executor model execution settings
  * @param engines {@code engines}; engines in addition to those attached at run time
@@ -75,7 +72,6 @@ public record NodeConfig(
     Http http,
     List<Endpoint> seeds,
     Discover discover,
-    String cell,
     SortedMap<String, String> labels,
     Workers executor,
     List<EngineEntry> engines,
@@ -392,7 +388,6 @@ public record NodeConfig(
             settings
                 .choice("mesh.discover", List.of("auto", "mdns", "none"))
                 .toUpperCase(Locale.ROOT)),
-        cell(settings),
         labels(settings),
         new Workers(
             settings.number(
@@ -616,22 +611,6 @@ public record NodeConfig(
       advertise = "";
     }
     return new Listen(bind, settings.port(name + ".port", port), advertise);
-  }
-
-  private static String cell(Settings settings) {
-    String cell = settings.name("mesh.cell");
-    int bytes = cell.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > NodeState.MAX_CELL_BYTES) {
-      settings.problem(
-          "mesh.cell",
-          "'mesh.cell' must be a name of at most %d bytes in UTF-8, not %d"
-              .formatted(NodeState.MAX_CELL_BYTES, bytes));
-      return "";
-    }
-    if (!cell.isEmpty()) {
-      settings.warning("mesh.cell", "'mesh.cell' has no effect; group nodes with the label 'site'");
-    }
-    return cell;
   }
 
   private static SortedMap<String, String> labels(Settings settings) {

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * problem and replaced by its default, so one pass finds all problems.
  */
 final class Settings {
+  /** A stored file may still have this key, which never had an effect. */
+  private static final String RETIRED_KEY = "mesh.cell";
+
   private static final String PREFIX = "RHIZOME_";
 
   /** Variables that share the prefix but belong to the launcher, logging or CLI commands. */
@@ -412,7 +415,7 @@ final class Settings {
   void finish() {
     for (Map.Entry<String, Setting> entry : values.entrySet()) {
       String key = entry.getKey();
-      if (known.contains(key)) {
+      if (known.contains(key) || key.equals(RETIRED_KEY)) {
         continue;
       }
       List<String> nested = known.stream().filter(k -> k.startsWith(key + ".")).toList();

@@ -154,8 +154,7 @@ public final class Membership implements Supplier<MembershipView> {
         state.models().stream().filter(held -> rights.allowsModel(held.model())).toList();
     return allowed.size() == state.models().size()
         ? member
-        : member.withState(
-            new NodeState(state.mesh(), state.api(), state.cell(), state.labels(), allowed));
+        : member.withState(new NodeState(state.mesh(), state.api(), state.labels(), allowed));
   }
 
   private static Member labelled(Member member, SortedMap<String, String> enrollment) {

@@ -108,7 +108,7 @@ public final class NodeAdvertisement {
     putIfFitting(marked, VERSION_LABEL, Version.NUMBER);
     if (!paused) {
       List<Residency> all = Stream.of(held, attached).flatMap(List::stream).toList();
-      return new NodeState(mesh(), api(), config.cell(), marked, all);
+      return new NodeState(mesh(), api(), marked, all);
     }
 
     List<Residency> stored =
@@ -116,14 +116,14 @@ public final class NodeAdvertisement {
                 held.stream().map(model -> model.in(Residency.State.STORED)),
                 attached.stream().map(EngineResidency::asAway))
             .toList();
-    return new NodeState(mesh(), api(), config.cell(), marked, stored);
+    return new NodeState(mesh(), api(), marked, stored);
   }
 
   /** The operator's labels come first, and the mesh works without this one. */
   private void putIfFitting(SortedMap<String, String> marked, String label, String value) {
     marked.put(label, value);
     try {
-      Swim.check(new NodeState(mesh(), api(), config.cell(), marked, List.of()));
+      Swim.check(new NodeState(mesh(), api(), marked, List.of()));
     } catch (IllegalArgumentException tooLarge) {
       marked.remove(label);
     }

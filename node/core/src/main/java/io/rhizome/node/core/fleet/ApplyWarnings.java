@@ -66,9 +66,7 @@ public final class ApplyWarnings {
             .flatMap(
                 document ->
                     Stream.of(
-                        document.warnings().stream(),
-                        restart(document, policy).stream(),
-                        check(document.key(), after).stream()))
+                        restart(document, policy).stream(), check(document.key(), after).stream()))
             .flatMap(warnings -> warnings);
     Stream<String> caused =
         others.stream().limit(MAX_RECHECKED).flatMap(key -> newWarnings(key, before, after));

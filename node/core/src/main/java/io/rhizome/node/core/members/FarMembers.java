@@ -405,7 +405,6 @@ public final class FarMembers {
     models.addAll(earlier.state().models());
     NodeState state = later.state();
     return later.withState(
-        new NodeState(
-            state.mesh(), state.api(), state.cell(), state.labels(), List.copyOf(models)));
+        new NodeState(state.mesh(), state.api(), state.labels(), List.copyOf(models)));
   }
 }

@@ -50,7 +50,6 @@ public final class SightingMessages {
         new NodeState(
             Endpoint.parse(info.getMeshAddress()),
             Endpoint.parse(info.getApiAddress()),
-            "",
             new TreeMap<>(info.getLabelsMap()),
             info.getModelsList().stream().map(SightingMessages::fromMessage).toList());
     return new Sighting(

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.resources;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.InputException;
 import java.util.List;
@@ -19,18 +17,6 @@ import java.util.TreeMap;
  * @param body the spec as canonical JSON
  */
 public record ResourceDocument(String where, ResourceKey key, OptionalLong version, String body) {
-  private static final ObjectMapper JSON = new ObjectMapper();
-
-  /** Returns a warning for each field that is accepted but has no effect. */
-  public List<String> warnings() {
-    try {
-      return Schemas.warnings(Kind.parse(key.kind()), JSON.readTree(body)).stream()
-          .map(warning -> where + warning)
-          .toList();
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("the body of " + key + " is not JSON", e);
-    }
-  }
 
   /** Throws {@link InputException} if two documents declare the same resource. */
   public static void requireDistinct(List<ResourceDocument> documents) {

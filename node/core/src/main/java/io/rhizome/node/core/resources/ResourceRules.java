@@ -48,7 +48,7 @@ public final class ResourceRules {
     }
     ObjectNode document = JsonNodeFactory.instance.objectNode();
     document.put("kind", kind).put("name", change.key().name());
-    document.set("spec", spec(change, body));
+    document.set("spec", RetiredFields.remove(kind, spec(change, body)));
     Optional<Kind> declared = Kind.of(kind);
     Optional<Schemas.Fault> fault =
         declared.isPresent()

@@ -105,7 +105,7 @@ public final class ResourceYaml {
         CanonicalJson.text(document.path("spec")));
   }
 
-  /** Replaces Ollama's names of models with the mesh's, which nodes of all releases understand. */
+  /** Replaces Ollama's names of models with the mesh's. */
   private static void useMeshNames(Kind kind, JsonNode spec) {
     String field = kind == Kind.PLACEMENT ? "model" : "models";
     if (kind == Kind.TENANT && spec.path(field) instanceof ArrayNode names) {
@@ -136,7 +136,7 @@ public final class ResourceYaml {
     document.put("kind", key.kind()).put("name", key.name());
     version.ifPresent(number -> document.put("version", number));
     try {
-      document.set("spec", BODIES.readTree(body));
+      document.set("spec", RetiredFields.remove(key.kind(), BODIES.readTree(body)));
       // Quote multi-line strings. Block scalars lose characters that only some parsers treat as
       // line breaks.
       return body.contains("\\n")

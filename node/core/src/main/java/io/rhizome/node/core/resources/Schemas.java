@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -87,26 +86,6 @@ final class Schemas {
     }
     Optional<Fault> fault = check(schema, document);
     return fault.isPresent() ? fault : SemanticChecks.check(kind, document);
-  }
-
-  /** Returns a warning for each field of a spec that its schema marks as deprecated. */
-  static List<String> warnings(Kind kind, JsonNode spec) {
-    List<String> warnings = new ArrayList<>();
-    JsonNode schema = Objects.requireNonNull(SCHEMAS.get(kind)).getSchemaNode();
-    addWarnings("spec", schema.at("/properties/spec"), spec, warnings);
-    return warnings;
-  }
-
-  private static void addWarnings(
-      String path, JsonNode schema, JsonNode value, List<String> warnings) {
-    if (schema.path("deprecated").asBoolean()) {
-      warnings.add("'" + path + "': " + schema.path("description").asText());
-      return;
-    }
-    for (Map.Entry<String, JsonNode> field : value.properties()) {
-      JsonNode known = schema.path("properties").path(field.getKey());
-      addWarnings(path + "." + field.getKey(), known, field.getValue(), warnings);
-    }
   }
 
   /** Validates against a schema, without semantic checks. */

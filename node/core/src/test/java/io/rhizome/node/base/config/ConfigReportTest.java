@@ -95,9 +95,11 @@ class ConfigReportTest {
   }
 
   @Test
-  void warnsOfASettingThatHasNoEffect() throws Exception {
-    assertThat(read("mesh: {cell: hall-1}\n").warnings())
-        .containsExactly(file + ":1: 'mesh.cell' has no effect; group nodes with the label 'site'");
+  void ignoresARetiredSetting() throws Exception {
+    ConfigReport report = read("mesh: {cell: hall-1}\n");
+
+    assertThat(report.read()).isEqualTo(read("").read());
+    assertThat(report.warnings()).isEmpty();
   }
 
   @Test

@@ -55,7 +55,6 @@ class NodeConfigTest {
                 new NodeConfig.Http("127.0.0.1", 8000, true, false, null, List.of(), false, false),
                 List.of(),
                 NodeConfig.Discover.AUTO,
-                "",
                 new TreeMap<>(),
                 new NodeConfig.Workers(0, 256, DeviceChoice.AUTO, null, null, null),
                 List.of(),
@@ -92,7 +91,6 @@ class NodeConfigTest {
               port: 7710
               advertise: one.example
               discover: mdns
-              cell: hall-1
             api:
               bind: 0.0.0.0
               port: 8011
@@ -177,7 +175,6 @@ class NodeConfigTest {
                     false),
                 List.of(new Endpoint("127.0.0.1", 7700), new Endpoint("::1", 7701)),
                 NodeConfig.Discover.MDNS,
-                "hall-1",
                 labels,
                 new NodeConfig.Workers(
                     3,
@@ -278,8 +275,7 @@ class NodeConfigTest {
         ":2: 'mesh.port' must be a port from 0 (any free one) to 65535, not a list");
     refused(
         "mesh: 7\n",
-        ":1: 'mesh' has keys of its own: mesh.advertise, mesh.bind, mesh.cell, mesh.discover,"
-            + " mesh.port");
+        ":1: 'mesh' has keys of its own: mesh.advertise, mesh.bind, mesh.discover," + " mesh.port");
     refused(
         "request:\n  defaultTimeout: 30\n",
         ":2: 'request.defaultTimeout' must be a duration such as");
@@ -303,9 +299,6 @@ class NodeConfigTest {
     refused("api: {allowModelControl: 1}\n", ":1: 'api.allowModelControl' must be true or false");
     refused("engines: [gpu.example]\n", ":1: 'engines' must be a list of URLs");
     refused("http: {corsOrigins: app.example/x}\n", ":1: 'http.corsOrigins' must be a list of");
-    refused(
-        "mesh:\n  cell: " + "ä".repeat(17) + "\n",
-        ":2: 'mesh.cell' must be a name of at most 32 bytes in UTF-8, not 34");
     refused("executor: {workers: -1}\n", ":1: 'executor.workers' must be a number from 0");
   }
 
@@ -313,7 +306,6 @@ class NodeConfigTest {
   void rejectsControlCharactersInNamesAndLabels() throws Exception {
     refused(
         "node:\n  name: \"a\\nready: b\"\n", ":2: 'node.name' must be a name without line ends");
-    refused("mesh:\n  cell: \"a\\e[31m\"\n", ":2: 'mesh.cell' must be a name without line ends");
     refused("labels:\n  rack: \"a\\u202eb\"\n", ":2: label 'rack' has a line end or another");
     assertThat(load("node: {name: Träger 北}\n").name()).isEqualTo("Träger 北");
   }

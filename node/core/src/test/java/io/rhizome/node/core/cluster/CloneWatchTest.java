@@ -44,7 +44,7 @@ class CloneWatchTest {
             NodeId.ofPublicKey(new byte[] {1}),
             Member.Status.ALIVE,
             1,
-            new NodeState(address, address, "", labels, List.of()),
+            new NodeState(address, address, labels, List.of()),
             1);
     return CloneWatch.problems(
         MembershipView.ofSorted(NodeId.ofPublicKey(new byte[] {2}), 1, List.of(box)));

@@ -70,8 +70,7 @@ class NodeAdvertisementTest {
       labels.put(NodeAdvertisement.VERSION_LABEL, Version.NUMBER);
       assertThat(new NodeAdvertisement(config(7700), address, labels()).state())
           .isEqualTo(
-              new NodeState(
-                  new Endpoint(OLD, 7700), new Endpoint(OLD, 8001), "hall-1", labels, List.of()));
+              new NodeState(new Endpoint(OLD, 7700), new Endpoint(OLD, 8001), labels, List.of()));
     }
   }
 
@@ -122,8 +121,7 @@ class NodeAdvertisementTest {
     Path file =
         Files.writeString(
             dir.resolve("rhizome.yaml"),
-            "mesh: {bind: 0.0.0.0, port: %d, cell: hall-1}\napi: {bind: 0.0.0.0}\n"
-                .formatted(meshPort));
+            "mesh: {bind: 0.0.0.0, port: %d}\napi: {bind: 0.0.0.0}\n".formatted(meshPort));
     return NodeConfig.load(file, new TreeMap<>(), new TreeMap<>());
   }
 

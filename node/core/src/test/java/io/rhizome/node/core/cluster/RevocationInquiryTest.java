@@ -35,7 +35,7 @@ class RevocationInquiryTest {
       byte[] id = new byte[NodeId.BYTES];
       id[0] = (byte) i;
       Endpoint at = new Endpoint("192.0.2." + (i + 1), 7700);
-      NodeState state = new NodeState(at, at, "", new TreeMap<>(), List.of());
+      NodeState state = new NodeState(at, at, new TreeMap<>(), List.of());
       all.put(
           NodeId.of(id),
           new Member(

@@ -214,7 +214,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
         models.add(new Residency(SimulatedEngines.NAME, 1, "", Residency.State.READY));
       }
       NodeState state =
-          new NodeState(ADDRESS, ADDRESS, "", new TreeMap<>(Map.of("site", site)), models);
+          new NodeState(ADDRESS, ADDRESS, new TreeMap<>(Map.of("site", site)), models);
       return new Member(id, Member.Status.ALIVE, starts << Integer.SIZE, state, 0);
     }
 

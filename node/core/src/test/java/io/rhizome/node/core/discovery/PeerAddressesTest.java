@@ -30,7 +30,7 @@ class PeerAddressesTest {
   }
 
   private void remember(int node, Presence presence) {
-    NodeState state = new NodeState(at(node), at(node), "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(at(node), at(node), new TreeMap<>(), List.of());
     seen.put(id(node), new Sighting(id(node), presence, 1, 0, state, List.of()));
   }
 

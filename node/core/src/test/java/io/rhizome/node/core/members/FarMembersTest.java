@@ -54,7 +54,7 @@ final class FarMembersTest implements FarMembers.Directory {
 
   private static NodeState state(Residency... models) {
     Endpoint at = new Endpoint("127.0.0.1", 1);
-    return new NodeState(at, at, "", new TreeMap<>(), List.of(models));
+    return new NodeState(at, at, new TreeMap<>(), List.of(models));
   }
 
   private static Member holder(NodeId id, String model, Residency.State state) {

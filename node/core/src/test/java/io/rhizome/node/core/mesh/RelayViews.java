@@ -27,7 +27,7 @@ public final class RelayViews {
   /** A member that has answered directly, and can only dial out if it has relays. */
   public static Member member(NodeId id, String site, Endpoint address, NodeId... relays) {
     NodeState state =
-        new NodeState(address, address, "", new TreeMap<>(Map.of("site", site)), List.of());
+        new NodeState(address, address, new TreeMap<>(Map.of("site", site)), List.of());
     return new Member(
         id,
         Member.Status.ALIVE,

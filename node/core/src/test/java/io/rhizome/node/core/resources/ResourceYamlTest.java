@@ -10,6 +10,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.InputException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,7 +55,6 @@ class ResourceYamlTest {
       spec:
         voters: 3
         policy: {maxAge: 10m}
-        defaults: {timeout: 10s}
       ---
       kind: Site
       name: berlin
@@ -127,16 +127,21 @@ class ResourceYamlTest {
   }
 
   @Test
-  void warnsOfFieldsThatHaveNoEffect() {
-    String yaml =
-        "{kind: Mesh, name: mesh, spec: {defaults: {timeout: 5s}, policy: {maxAge: 1h, replaceVoterAfter: 5m}}}";
+  void refusesRetiredFieldsInAFileAndReadsPastThemInStoredPolicy() throws PolicyException {
+    ResourceKey key = new ResourceKey("Mesh", "mesh");
+    String stored =
+        "{\"defaults\":{\"timeout\":\"5s\"},\"policy\":{\"maxAge\":\"1h\",\"replaceVoterAfter\":\"5m\"}}";
 
-    assertThat(ResourceYaml.parse("mesh.yaml", yaml).get(0).warnings())
-        .satisfiesExactly(
-            warning ->
-                assertThat(warning).startsWith("mesh.yaml:1: 'spec.defaults': Has no effect"),
-            warning ->
-                assertThat(warning).contains("'spec.policy.replaceVoterAfter'", "rhizome.yaml"));
+    new ResourceRules().check(Change.put(key, stored, Change.ANY));
+    String printed = ResourceYaml.print(key, OptionalLong.empty(), stored);
+
+    assertThat(ResourceYaml.parse("mesh.yaml", printed).get(0).body())
+        .isEqualTo("{\"policy\":{\"maxAge\":\"1h\"}}");
+    assertThatThrownBy(
+            () ->
+                ResourceYaml.parse(
+                    "mesh.yaml", "{kind: Mesh, name: mesh, spec: %s}".formatted(stored)))
+        .hasMessageContaining("unknown key 'spec.defaults'");
   }
 
   @Test

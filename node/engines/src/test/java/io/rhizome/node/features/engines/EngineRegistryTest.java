@@ -701,7 +701,7 @@ class EngineRegistryTest {
 
   private void moveTo(String site) {
     Endpoint at = new Endpoint("10.0.0.2", 7700);
-    NodeState state = new NodeState(at, at, "", new TreeMap<>(Map.of("site", site)), List.of());
+    NodeState state = new NodeState(at, at, new TreeMap<>(Map.of("site", site)), List.of());
     SortedMap<NodeId, Member> all = new TreeMap<>(members.members());
     all.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
     members = new MembershipView(SELF, members.version() + 1, all);
@@ -710,7 +710,7 @@ class EngineRegistryTest {
   private static MembershipView membersWith(List<Residency> models) {
     SortedMap<String, String> labels = new TreeMap<>(Map.of("name", "first"));
     Endpoint at = new Endpoint("10.0.0.1", 7700);
-    NodeState state = new NodeState(at, at, "", labels, models);
+    NodeState state = new NodeState(at, at, labels, models);
     SortedMap<NodeId, Member> members = new TreeMap<>();
     members.put(LOWER, new Member(LOWER, Member.Status.ALIVE, 1, state, 0));
     return new MembershipView(SELF, 2, members);

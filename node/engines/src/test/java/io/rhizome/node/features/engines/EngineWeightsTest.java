@@ -432,7 +432,7 @@ class EngineWeightsTest {
       for (Node node : nodes) {
         Endpoint at = new Endpoint(node.name, 7700);
         NodeState state =
-            new NodeState(at, at, "", new TreeMap<>(Map.of("name", node.name)), node.advertised);
+            new NodeState(at, at, new TreeMap<>(Map.of("name", node.name)), node.advertised);
         members.put(
             node.id,
             new Member(

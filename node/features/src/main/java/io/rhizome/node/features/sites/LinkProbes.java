@@ -94,7 +94,7 @@ final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
       return;
     }
     CompletableFuture<Boolean> tcp = new CompletableFuture<>();
-    NodeState there = new NodeState(at, at, "", new TreeMap<>(), List.of());
+    NodeState there = new NodeState(at, at, new TreeMap<>(), List.of());
     channels.tryDirect(new Member(caller, Member.Status.ALIVE, 0, there, -1), tcp::complete);
     var unused =
         tcp.thenAcceptBoth(

@@ -37,7 +37,7 @@ public final class StandInMesh implements EnrolledMembers {
 
   /** Tells all members where a node is and what it serves. */
   public synchronized void advertise(NodeId node, Endpoint mesh, List<Residency> models) {
-    NodeState state = new NodeState(mesh, mesh, "", new TreeMap<>(), models);
+    NodeState state = new NodeState(mesh, mesh, new TreeMap<>(), models);
     members.put(node, new Member(node, Member.Status.ALIVE, 1, state, RTT_NANOS));
     version++;
     members.keySet().forEach(self -> views.put(self, new MembershipView(self, version, members)));

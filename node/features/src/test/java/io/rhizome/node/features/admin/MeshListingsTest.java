@@ -34,7 +34,7 @@ class MeshListingsTest {
             new TreeMap<>(Map.of("site", "ship")));
     Enrollments enrolled = EnrollmentFixtures.of(new Roster(List.of(ship), List.of()));
     Endpoint address = new Endpoint("ship-1", 7700);
-    NodeState unlabelled = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState unlabelled = new NodeState(address, address, new TreeMap<>(), List.of());
     Member member = new Member(ship.id(), Member.Status.ALIVE, 1, unlabelled, -1);
     MembershipView view =
         new MembershipView(ship.id(), 1, new TreeMap<>(Map.of(ship.id(), member)));

@@ -139,7 +139,7 @@ class InferenceItemRunnerTest {
 
   private static MembershipView alone() {
     Endpoint address = new Endpoint("127.0.0.1", 1);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     TreeMap<NodeId, Member> members = new TreeMap<>();
     members.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
     return new MembershipView(SELF, 1, members);

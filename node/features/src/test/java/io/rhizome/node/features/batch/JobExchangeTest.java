@@ -179,7 +179,7 @@ class JobExchangeTest {
   private void add(SortedMap<NodeId, Member> all, int node, Endpoint at) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("site", SITES.get(node));
-    NodeState state = new NodeState(at, at, "", labels, List.of());
+    NodeState state = new NodeState(at, at, labels, List.of());
     NodeId id = nodes.id(node);
     all.put(id, new Member(id, Member.Status.ALIVE, 1L << 32, state, 1_000_000));
   }

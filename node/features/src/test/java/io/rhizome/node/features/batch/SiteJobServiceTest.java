@@ -110,7 +110,7 @@ class SiteJobServiceTest {
   private MembershipView membership(Endpoint at) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("site", "north");
-    NodeState state = new NodeState(at, at, "", labels, List.of());
+    NodeState state = new NodeState(at, at, labels, List.of());
     SortedMap<NodeId, Member> all = new TreeMap<>();
     for (int i = 0; i < 2; i++) {
       all.put(

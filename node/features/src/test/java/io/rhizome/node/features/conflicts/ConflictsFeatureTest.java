@@ -54,7 +54,7 @@ class ConflictsFeatureTest {
   private static Member member(String name, Residency held, Member.Status status) {
     Endpoint address = new Endpoint(name, 7700);
     NodeState state =
-        new NodeState(address, address, "", new TreeMap<>(Map.of("name", name)), List.of(held));
+        new NodeState(address, address, new TreeMap<>(Map.of("name", name)), List.of(held));
     return new Member(NodeId.ofPublicKey(new byte[name.length()]), status, 1, state, -1);
   }
 }

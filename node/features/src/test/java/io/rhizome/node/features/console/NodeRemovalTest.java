@@ -35,7 +35,7 @@ final class NodeRemovalTest {
         EnrollmentKind.NODE.key(key.nodeId()),
         EntryBody.of(Roster.Entry.of(name, key, new TreeMap<>())));
     Endpoint address = new Endpoint("127.0.0.1", 1);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     members.put(key.nodeId(), new Member(key.nodeId(), status, 1, state, 0));
     return key.nodeId();
   }

@@ -50,7 +50,6 @@ final class DirectoryAnswersTest {
         new NodeState(
             at,
             at,
-            "",
             new TreeMap<>(Map.of("site", site)),
             Arrays.stream(models)
                 .map(model -> new Residency(model, 1, "0".repeat(64), Residency.State.READY))

@@ -25,7 +25,7 @@ final class EntrySelectionTest {
     NodeId id = NodeId.ofPublicKey(new byte[] {(byte) members.size()});
     Endpoint address = new Endpoint("host-" + members.size(), 8001);
     NodeState state =
-        new NodeState(address, address, "", new TreeMap<>(Map.of("site", site)), List.of());
+        new NodeState(address, address, new TreeMap<>(Map.of("site", site)), List.of());
     members.put(id, new Member(id, status, 1, state, rttNanos));
     return id;
   }

@@ -41,7 +41,7 @@ class LayerReaderTest implements LayerReader.Ports {
   static Holder holder(String name) {
     Endpoint address = new Endpoint("127.0.0.1", 1);
     NodeState state =
-        new NodeState(address, address, "", new TreeMap<>(Map.of("name", name)), List.of());
+        new NodeState(address, address, new TreeMap<>(Map.of("name", name)), List.of());
     NodeId id = NodeId.ofPublicKey(name.getBytes(StandardCharsets.UTF_8));
     return new Holder(new Member(id, Member.Status.ALIVE, 1, state, 0), "m", ModelOrigin.UNKNOWN);
   }

@@ -45,7 +45,7 @@ final class PlacedPair implements PlacementView {
   public MembershipView membership() {
     Endpoint address = new Endpoint("node", 7700);
     Residency held = new Residency("m", 1, "ab".repeat(32), Residency.State.READY);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of(held));
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of(held));
     SortedMap<NodeId, Member> members = new TreeMap<>();
     members.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, -1));
     members.put(PEER, new Member(PEER, peerStatus, 1, state, -1));

@@ -28,13 +28,13 @@ class SurveyCacheTest {
                 NodeReport.of(NodeResources.NONE, false, List.of(), Map.of()));
           });
 
-  private static Member member(int number, String cell) {
+  private static Member member(int number, String label) {
     Endpoint address = new Endpoint("ship", 7700);
     return new Member(
         NodeId.ofPublicKey(new byte[] {(byte) number}),
         Member.Status.ALIVE,
         1,
-        new NodeState(address, address, cell, new TreeMap<>(), List.of()),
+        new NodeState(address, address, new TreeMap<>(Map.of("rack", label)), List.of()),
         -1);
   }
 

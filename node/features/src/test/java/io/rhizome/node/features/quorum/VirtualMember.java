@@ -188,7 +188,7 @@ final class VirtualMember {
               id,
               Member.Status.ALIVE,
               1,
-              new NodeState(at, at, "", Collections.emptySortedMap(), List.of()),
+              new NodeState(at, at, Collections.emptySortedMap(), List.of()),
               0,
               Reachability.DIRECT,
               Coordinate.ORIGIN));

@@ -77,7 +77,7 @@ class AbsentMembersTest {
     void hear(int index, Status status, long boot, Residency... models) {
       Roster.Entry node = nodes.get(index);
       Endpoint address = new Endpoint(node.name(), 7700);
-      NodeState state = new NodeState(address, address, "", node.labels(), List.of(models));
+      NodeState state = new NodeState(address, address, node.labels(), List.of(models));
       gossip.put(node.id(), new Member(node.id(), status, boot << 32, state, -1));
       pass(1);
     }

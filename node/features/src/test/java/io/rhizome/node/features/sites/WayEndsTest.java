@@ -53,7 +53,6 @@ class WayEndsTest {
             new NodeState(
                 plain.state().mesh(),
                 plain.state().api(),
-                "",
                 new TreeMap<>(labels),
                 List.of(new Residency("m", 1, "0".repeat(64), Residency.State.READY))));
     return number <= 2 ? listed : via(listed, id(2));

@@ -66,7 +66,7 @@ class CertificateIssuerTest {
             DESKTOP,
             Member.Status.ALIVE,
             1,
-            new NodeState(address, address, "", new TreeMap<>(), List.of()),
+            new NodeState(address, address, new TreeMap<>(), List.of()),
             1);
     return new CertificateIssuer(
         dir.resolve(MeshAuthority.KEY_FILE),

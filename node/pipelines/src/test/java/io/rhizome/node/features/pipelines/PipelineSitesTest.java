@@ -51,7 +51,7 @@ final class PipelineSitesTest {
 
   private NodeId add(NodeId id, String site, Member.Status status) {
     Endpoint at = new Endpoint("192.0.2." + (members.size() + 1), 7700);
-    NodeState state = new NodeState(at, at, "", new TreeMap<>(Map.of("site", site)), List.of());
+    NodeState state = new NodeState(at, at, new TreeMap<>(Map.of("site", site)), List.of());
     members.put(id, new Member(id, status, 1, state, 0));
     return id;
   }

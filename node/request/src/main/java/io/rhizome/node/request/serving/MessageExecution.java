@@ -18,6 +18,7 @@ import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Step;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -161,14 +162,11 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     }
 
     private RequestTiming timing(@Nullable HopReport report) {
-      if (report == null) {
-        return RequestTiming.ofOlderPeer(roundTripNanos());
-      }
-      RequestTiming parts = report.timing();
       RequestTiming atPeer =
-          parts == null
-              ? RequestTiming.ofOlderPeer(report.elapsedNanos())
-              : parts.withRestAsPreparation(report.elapsedNanos());
+          report == null
+              ? RequestTiming.ZERO
+              : Objects.requireNonNullElse(report.timing(), RequestTiming.ZERO)
+                  .withRestAsPreparation(report.elapsedNanos());
       return atPeer.withRestAsNetwork(roundTripNanos());
     }
   }

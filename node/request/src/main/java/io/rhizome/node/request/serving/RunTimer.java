@@ -115,8 +115,7 @@ final class RunTimer {
       span.times(queue, infer);
       span.end();
     }
-    return new RequestTiming(
-        0, queue, input + preparationNanos + output, infer - preparationNanos, 0);
+    return new RequestTiming(0, queue, input + preparationNanos + output, infer - preparationNanos);
   }
 
   void failed(ServingError error) {

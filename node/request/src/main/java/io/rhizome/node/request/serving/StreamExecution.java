@@ -442,12 +442,8 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
           () -> StreamExecution.this.onHead(this, holder, status, headers, timing(headers)));
     }
 
-    /** An older peer reports its time only at the end, so the network cannot be told from it. */
     private RequestTiming timing(Map<String, String> headers) {
-      RequestTiming atPeer = RequestTiming.parse(headers.get(RequestTiming.HEADER));
-      return atPeer == null
-          ? RequestTiming.ofOlderPeer(roundTripNanos())
-          : atPeer.withRestAsNetwork(roundTripNanos());
+      return RequestTiming.in(headers).withRestAsNetwork(roundTripNanos());
     }
 
     @Override

@@ -191,7 +191,7 @@ final class PolicyRoutingTest {
         NodeId.ofPublicKey(new byte[] {1}),
         Member.Status.ALIVE,
         1,
-        new NodeState(address, address, "", labels, List.of()),
+        new NodeState(address, address, labels, List.of()),
         1_000);
   }
 

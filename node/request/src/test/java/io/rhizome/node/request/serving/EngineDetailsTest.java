@@ -72,7 +72,7 @@ class EngineDetailsTest {
   private static MembershipView members() {
     Endpoint at = new Endpoint("10.0.0.2", 7700);
     Residency held = EngineResidency.of("m", "", "gpu", EngineModel.named("m"));
-    NodeState state = new NodeState(at, at, "", new TreeMap<>(), List.of(held));
+    NodeState state = new NodeState(at, at, new TreeMap<>(), List.of(held));
     Member holder = new Member(HOLDER, Member.Status.ALIVE, 1, state, 0);
     return new MembershipView(SELF, 1, new TreeMap<>(Map.of(HOLDER, holder)));
   }

@@ -29,22 +29,16 @@ class ServingTimesTest {
     mesh.passTime(Duration.ofMillis(14));
     mesh.runs.get(0).finish(new Executor.Times(2 * MILLI, 4 * MILLI, 8 * MILLI, 12 * MILLI));
 
-    assertThat(client.timing).isEqualTo(new RequestTiming(0, 3 * MILLI, 4 * MILLI, 8 * MILLI, 0));
+    assertThat(client.timing).isEqualTo(new RequestTiming(0, 3 * MILLI, 4 * MILLI, 8 * MILLI));
     assertThat(mesh.serving.counters().model("digits", 1).queueNanos()).isEqualTo(3 * MILLI);
   }
 
   @Test
   void eachHopAddsWhatItsPeerDoesNotExplainToTheNetwork() {
-    RequestTiming atRelay = new RequestTiming(MILLI, MILLI, MILLI, 4 * MILLI, 0);
+    RequestTiming atRelay = new RequestTiming(MILLI, MILLI, MILLI, 4 * MILLI);
 
     assertThat(forwardForNineMillis(SEVEN_MILLIS.withTiming(atRelay)))
-        .isEqualTo(new RequestTiming(3 * MILLI, MILLI, MILLI, 4 * MILLI, 0));
-  }
-
-  @Test
-  void theTimeAtAnOlderHolderStaysUndivided() {
-    assertThat(forwardForNineMillis(SEVEN_MILLIS).header())
-        .isEqualTo("network;dur=2.000, queue;dur=0.000, preparation;dur=0.000, peer;dur=7.000");
+        .isEqualTo(new RequestTiming(3 * MILLI, MILLI, MILLI, 4 * MILLI));
   }
 
   private RequestTiming forwardForNineMillis(HopReport report) {

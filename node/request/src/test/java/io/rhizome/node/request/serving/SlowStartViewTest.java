@@ -58,7 +58,7 @@ class SlowStartViewTest {
 
   private static MembershipView afterStarts(long starts) {
     Endpoint address = new Endpoint("127.0.0.1", 1);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     Member peer = new Member(PEER, Member.Status.ALIVE, starts << 32, state, 0);
     return new MembershipView(SELF, starts, new TreeMap<>(Map.of(PEER, peer)));
   }

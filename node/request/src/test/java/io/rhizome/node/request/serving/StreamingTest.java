@@ -175,7 +175,7 @@ class StreamingTest {
     mesh.streamed.get(0).result.onHead(200, RequestTiming.ofModel(7_000_000).addTo(Map.of()));
 
     assertThat(RequestTiming.in(client.headers))
-        .isEqualTo(new RequestTiming(2_000_000, waitedNanos, 0, 7_000_000, 0));
+        .isEqualTo(new RequestTiming(2_000_000, waitedNanos, 0, 7_000_000));
   }
 
   @Test

@@ -32,7 +32,7 @@ final class ExchangeScheduleTest {
       random.nextBytes(id);
       Endpoint at = new Endpoint("127.0.0.1", 1);
       NodeState state =
-          new NodeState(at, at, "", new TreeMap<>(Map.of("site", site.apply(i))), List.of());
+          new NodeState(at, at, new TreeMap<>(Map.of("site", site.apply(i))), List.of());
       members.put(NodeId.of(id), new Member(NodeId.of(id), Member.Status.ALIVE, 0, state, 0));
       added.add(NodeId.of(id));
     }

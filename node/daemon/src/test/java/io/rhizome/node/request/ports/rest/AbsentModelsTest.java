@@ -84,7 +84,7 @@ final class AbsentModelsTest {
   private static Member member(String site, Member.Status status, Residency... models) {
     Endpoint address = new Endpoint("127.0.0.1", 1);
     NodeState state =
-        new NodeState(address, address, "", new TreeMap<>(Map.of("site", site)), List.of(models));
+        new NodeState(address, address, new TreeMap<>(Map.of("site", site)), List.of(models));
     return new Member(NodeId.ofPublicKey(site.getBytes(UTF_8)), status, 1, state, -1);
   }
 

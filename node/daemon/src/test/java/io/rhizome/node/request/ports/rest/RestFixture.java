@@ -465,7 +465,7 @@ final class RestFixture implements AutoCloseable {
       Endpoint address = new Endpoint("127.0.0.1", 1);
       List<Residency> held = new ArrayList<>(resident());
       held.addAll(engines.models());
-      NodeState state = new NodeState(address, address, "", new TreeMap<>(), held);
+      NodeState state = new NodeState(address, address, new TreeMap<>(), held);
       TreeMap<NodeId, Member> members = new TreeMap<>();
       members.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
       absent.forEach(member -> members.put(member.id(), member));

@@ -257,7 +257,7 @@ class CommandRelayTest {
     target.upload.get().request(1);
 
     Endpoint address = new Endpoint("relay", 1);
-    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     Member relay = new Member(entry.proofs.self(), Member.Status.ALIVE, 1, state, 0);
     assertThat(rules.get(rules.size() - 1).objectionTo(relay)).isEqualTo("not for scans");
   }

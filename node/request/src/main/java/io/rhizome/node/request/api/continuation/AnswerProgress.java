@@ -23,9 +23,6 @@ public final class AnswerProgress {
   private static final CharMatcher SPACE =
       CharMatcher.whitespace().or(CharMatcher.forPredicate(Character::isWhitespace));
 
-  /** The name under which a node of 0.5 sends the weights if the text ends with white space. */
-  private static final String WEIGHTS_AFTER_SPACE = "weights_after_space";
-
   private final StringBuilder text = new StringBuilder();
   private final ObjectNode identity = JsonNodeFactory.instance.objectNode();
   private String weights = "";
@@ -39,7 +36,7 @@ public final class AnswerProgress {
   /** Reads the member. It may come from any client, so no value is trusted to be in range. */
   public static AnswerProgress of(JsonNode member) {
     AnswerProgress progress = new AnswerProgress();
-    progress.weights = member.path("weights").asText(member.path(WEIGHTS_AFTER_SPACE).asText(""));
+    progress.weights = member.path("weights").asText("");
     progress.text.append(member.path("text").asText(""));
     progress.textEvents = clamp(member.path("text_events"), progress.text.length());
     progress.blankEvents = clamp(member.path("blank_events"), progress.textEvents);

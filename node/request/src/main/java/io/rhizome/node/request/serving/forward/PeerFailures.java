@@ -64,12 +64,6 @@ class PeerFailures extends ClientStreamTracer.Factory {
       result.onFailure(new ServingError(ErrorCode.OVERLOADED, description).because(reasons), null);
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
       result.onFailure(tooLarge(description), null);
-    } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      result.onFailure(
-          new ServingError(
-              ErrorCode.UNAVAILABLE,
-              "the peer's release does not support this call: " + description),
-          null);
     } else {
       // The peer sent no report, so only the transport's status is known.
       result.onBroken(describe(status), sent);

@@ -232,7 +232,7 @@ public final class SharedRun implements PartCall.Listener {
           RequestTiming took = answer.timing();
           byHolder.merge(
               part.holder(),
-              new RequestTiming(0, 0, took.preparationNanos(), took.modelNanos(), took.peerNanos()),
+              new RequestTiming(0, 0, took.preparationNanos(), took.modelNanos()),
               RequestTiming::plus);
         });
     RequestTiming sum =
@@ -241,11 +241,7 @@ public final class SharedRun implements PartCall.Listener {
         Math.min(
             1, (double) (port.view().nowNanos() - startedNanos) / Math.max(1, sum.totalNanos()));
     return new RequestTiming(
-        0,
-        0,
-        (long) (scale * sum.preparationNanos()),
-        (long) (scale * sum.modelNanos()),
-        (long) (scale * sum.peerNanos()));
+        0, 0, (long) (scale * sum.preparationNanos()), (long) (scale * sum.modelNanos()));
   }
 
   private void giveUp(String why) {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.protocol.Reason;
@@ -107,13 +106,6 @@ class KeptAnswerTest {
       assertThat(progress(answer).weights()).isEqualTo("w");
       assertThat(new String(answer.next().body(), UTF_8)).contains("\"weights\"");
     }
-  }
-
-  @Test
-  void readsTheWeightsThatRelease05SendsAfterWhiteSpace() {
-    var member = JsonNodeFactory.instance.objectNode().put("weights_after_space", "w");
-
-    assertThat(AnswerProgress.of(member).weights()).isEqualTo("w");
   }
 
   @Test
