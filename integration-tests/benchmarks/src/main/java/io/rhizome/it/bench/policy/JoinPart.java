@@ -174,11 +174,11 @@ final class JoinPart implements AutoCloseable {
   /** Returns true if the channel can call a method restricted to admitted nodes. */
   private static boolean admitted(ManagedChannel channel) {
     try {
-      return !JoinServiceGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)
-          .getMeshKey(GetMeshKeyRequest.getDefaultInstance())
-          .getKey()
-          .isEmpty();
+      var unused =
+          JoinServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(CALL_LIMIT.toSeconds(), TimeUnit.SECONDS)
+              .getMeshKey(GetMeshKeyRequest.getDefaultInstance());
+      return true;
     } catch (StatusRuntimeException e) {
       return false;
     }
