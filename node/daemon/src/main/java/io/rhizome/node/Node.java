@@ -48,7 +48,9 @@ import io.rhizome.node.features.overview.NodeStatus;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.pairing.PairingFeature;
 import io.rhizome.node.features.pipelines.PipelinesFeature;
+import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.features.previous.StepBack;
 import io.rhizome.node.features.quorum.PolicyFeature;
 import io.rhizome.node.features.recall.FrozenPolicy;
 import io.rhizome.node.features.recall.MembersFeature;
@@ -265,11 +267,14 @@ public final class Node implements AutoCloseable {
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new VersionsFeature(node, placement, vectors));
-    add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies(), vectors));
+    JobsFeature jobs =
+        add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies(), vectors));
     add(new RolloutFeature(node, placement));
     add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));
     quorum.refuseLosses(pipelines::lossesOf);
+    PreviousQueues queues = pipelines.previousQueues();
+    upgrade.waitFor(new StepBack(jobs::survivesStepBack, queues::areEmpty, queues::sealIfEmpty));
     add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     cluster.certificates.watchClock(overview::disputedClockLead);

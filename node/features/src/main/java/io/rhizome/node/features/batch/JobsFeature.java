@@ -16,6 +16,7 @@ import io.rhizome.node.core.resources.Places;
 import io.rhizome.node.executor.example.VectorProbe;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.JobCopies;
+import io.rhizome.node.features.previous.PreviousExpiry;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.jobs.Job;
@@ -48,6 +49,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -55,6 +57,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -86,6 +89,7 @@ public final class JobsFeature implements Feature {
   private final KeptJobs kept;
   private final Supplier<Optional<Problem>> lateJobs;
   private final Supplier<Optional<Problem>> unwrittenSummary;
+  private final BooleanSupplier survivesStepBack;
   private final QuoteService quoteService;
   private final SiteJobService service;
   private final JobExchangeService exchange;
@@ -127,6 +131,8 @@ public final class JobsFeature implements Feature {
     Journal journal =
         Journal.open(
             directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
+    this.survivesStepBack =
+        () -> PreviousExpiry.keepsAll(journal, Instant.ofEpochMilli(node.runtime().wallMillis()));
     SiteClock clock =
         new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.site =
@@ -266,6 +272,11 @@ public final class JobsFeature implements Feature {
         .thenApply(manifest -> VectorProbe.embeds(manifest) ? current.version() : 0)
         .exceptionally(notServed -> 0L)
         .join();
+  }
+
+  /** True if release 0.6 would let all jobs of this node run to their end. Does not block. */
+  public boolean survivesStepBack() {
+    return !enabled || survivesStepBack.getAsBoolean();
   }
 
   /** Lets the constructor refer to the field before it is set. */

@@ -28,6 +28,10 @@ enum Cause {
 
   PAUSED("it is paused, and switches after `rhizome node resume`"),
   WINDOW("it waits for the upgrade's daily window"),
+  JOBS(
+      "release 0.6 might delete a job before its end; it goes back once the jobs in `rhizome job ls` have ended or are cancelled"),
+  MESSAGES(
+      "release 0.6 does not run queued messages; it goes back once those in `rhizome pipeline ls` have run"),
   CRASHED("the release has crashed here; the node goes back at the third crash"),
 
   NO_FILES("it cannot get or unpack the release; `rhizome status` says why"),

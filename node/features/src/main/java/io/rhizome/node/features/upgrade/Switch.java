@@ -10,6 +10,7 @@ import io.rhizome.mesh.v1.CheckContactRequest;
 import io.rhizome.mesh.v1.CheckContactResponse;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.features.previous.StepBack;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.scheduler.upgrade.UpgradeHost;
@@ -21,13 +22,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>An undo begins at READY, and asks no voter. A paused node stays READY, as does any outside the
- * window.
+ * window, and one whose work release 0.6 would lose.
  */
 final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
@@ -55,6 +59,9 @@ final class Switch {
   private static final Backoff FETCH_PAUSE_NANOS = new Backoff(2 * SECOND, 300 * SECOND);
   private static final int QUIET_FAILURES = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Set<Cause> HOLDS =
+      Set.of(Cause.PAUSED, Cause.WINDOW, Cause.JOBS, Cause.MESSAGES);
 
   /** The periods of a trial for which a promise holds: three starts, and the way back. */
   static final int LEASE_PERIODS = 4;
@@ -73,6 +80,9 @@ final class Switch {
   private long readySinceNanos;
   private String obstacle = "";
 
+  /** True for an undo, and once the release is known to be older than the running one. */
+  private volatile boolean goesBack;
+
   /**
    * What outlasts an attempt.
    *
@@ -85,6 +95,7 @@ final class Switch {
       ReleaseDirectory directory,
       Turns turns,
       Executor rounds,
+      Supplier<StepBack> stepBack,
       IntConsumer restart) {}
 
   Switch(Parts parts, Program program, UpgradeDocument document, Digest release) {
@@ -96,6 +107,7 @@ final class Switch {
     dueNanos = node.runtime().nanos();
     readySinceNanos = dueNanos;
     stage = document.isUndo() ? Stage.READY : Stage.WAITING;
+    goesBack = document.isUndo();
   }
 
   Stage stage() {
@@ -161,12 +173,25 @@ final class Switch {
     if (node.serving().isPaused()) {
       return Cause.PAUSED;
     }
-    return document.isWindowOpen(node.runtime().wallMillis()) ? Cause.NONE : Cause.WINDOW;
+    if (!document.isWindowOpen(node.runtime().wallMillis())) {
+      return Cause.WINDOW;
+    }
+    return goesBack && !node.enrolled().isUpgradeFinished() ? findLoss() : Cause.NONE;
   }
 
-  /** True if the node waits for its owner or its window, which may take days. */
+  /** Finds the work that release 0.6 would lose. The last check also keeps further work away. */
+  private Cause findLoss() {
+    StepBack back = parts.stepBack().get();
+    if (!back.keepsJobs().getAsBoolean()) {
+      return Cause.JOBS;
+    }
+    BooleanSupplier empty = stage == Stage.SWITCHING ? back.sealsQueues() : back.hasEmptyQueues();
+    return empty.getAsBoolean() ? Cause.NONE : Cause.MESSAGES;
+  }
+
+  /** True if the node waits for its owner, its window or its work, which may take days. */
   boolean isHeld() {
-    return cause == Cause.PAUSED || cause == Cause.WINDOW;
+    return HOLDS.contains(cause);
   }
 
   /** False if the node may also switch while it is cut off. */
@@ -214,6 +239,7 @@ final class Switch {
         throw new IOException("the Upgrade names " + wanted + " for " + Program.platform());
       }
       String running = Program.versionIn(program.running());
+      goesBack = Release.compareVersions(wanted.version(), running) < 0;
       if (!wanted.mayReplace(running)) {
         return CompletableFuture.completedFuture(
             new Prepared(

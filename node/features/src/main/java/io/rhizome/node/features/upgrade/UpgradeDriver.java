@@ -8,6 +8,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.models.download.ReleaseHolders;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.features.previous.StepBack;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
@@ -60,6 +61,8 @@ final class UpgradeDriver implements AutoCloseable {
   private final RequestFailures requests = new RequestFailures(this::failedBefore);
   private volatile @Nullable MeshReports history;
 
+  private volatile StepBack stepBack = StepBack.FREE;
+
   private @Nullable Attempt attempt;
   private @Nullable Trial trial;
   private volatile @Nullable Probation probation;
@@ -109,7 +112,9 @@ final class UpgradeDriver implements AutoCloseable {
     abandoned = directory.abandoned().filter(record -> !runs(record.release())).orElse(null);
     turns = new Turns(file.promises(node.runtime().nanos()), trial != null);
     rounds = node.runtime().rounds("upgrade", new UpgradeRounds());
-    parts = new Switch.Parts(node, mesh, directory, turns, this::runBetweenRounds, restart);
+    parts =
+        new Switch.Parts(
+            node, mesh, directory, turns, this::runBetweenRounds, () -> stepBack, restart);
     farFetchDueNanos = node.runtime().nanos();
     node.advertisement().setMeasured(UpgradeLabel.NAME, file.label());
     advertiseRelease();
@@ -249,6 +254,10 @@ final class UpgradeDriver implements AutoCloseable {
         .setMeasured(
             FinishCheck.LABEL,
             isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
+  }
+
+  void waitFor(StepBack work) {
+    stepBack = work;
   }
 
   Optional<UpgradeLabel> label() {

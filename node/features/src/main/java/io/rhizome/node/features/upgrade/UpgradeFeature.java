@@ -6,6 +6,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.previous.StepBack;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
@@ -44,6 +45,11 @@ public final class UpgradeFeature implements Feature {
   /** Sets the history of requests. Call it before the start. */
   public void useHistory(MeshReports reports) {
     driver.useHistory(reports);
+  }
+
+  /** Sets the work for which a step back waits. Call it before the start. */
+  public void waitFor(StepBack work) {
+    driver.waitFor(work);
   }
 
   /** The upgrade as this node knows it. */
