@@ -51,8 +51,7 @@ import java.util.function.Function;
  */
 public final class Storm implements Scenario {
   /** Half of the seeds add each of these activities. {@code --activities default} adds none. */
-  private static final List<String> OPTIONAL =
-      List.of("bundles", "addresses", "ollama", "replacements");
+  private static final List<String> OPTIONAL = List.of("bundles", "addresses", "ollama");
 
   /** A single node has no use for these activities. */
   private static final List<String> NEED_A_PEER =
