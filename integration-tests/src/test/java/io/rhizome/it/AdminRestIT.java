@@ -203,6 +203,11 @@ final class AdminRestIT {
     assertError(
         post(path, ECHO).headers(echoProof(operator, ENTRY, "UnloadModel")), 401, "does not match");
     assertError(
+        post(path, "{\"name\":\"echo\",\"replace_vectors\":true}")
+            .headers(echoProof(operator, HOLDER, "UnloadModel")),
+        401,
+        "does not match");
+    assertError(
         post(path, ECHO).headers(echoProof(operator, HOLDER, "LoadModel")), 401, "does not match");
     assertError(
         post(path, "{\"name\":\"digits\"}").headers(echoProof(operator, HOLDER, "UnloadModel")),

@@ -148,7 +148,8 @@ public final class NameVersions {
   }
 
   /**
-   * Returns the names whose version no present node has, although one has another version.
+   * Returns the names whose version no present node has, although one has another version. An
+   * unloaded version counts if only other vectors keep the name from a served one.
    *
    * @param seesAll false at a leaf, where a version without known copies may be at another leaf
    */
@@ -162,10 +163,15 @@ public final class NameVersions {
   private boolean lacksHolder(String model, Copies held, boolean seesAll) {
     VersionEntry current = entry(Decision.Kind.VERSION, model);
     long version = current.version();
+    if (current.mark() == Mark.WITHDRAWN) {
+      NavigableSet<Long> served = held.versions(Copy::answers);
+      return !served.isEmpty()
+          && !served.contains(version)
+          && vectors.mayDiffer(model, version, served.last());
+    }
     Set<Long> present = held.versions(Copy::present);
     return version != 0
         && version == used(model)
-        && current.mark() != Mark.WITHDRAWN
         && !present.isEmpty()
         && !present.contains(version)
         && (held.has(version, Copy::isInService)
@@ -191,12 +197,16 @@ public final class NameVersions {
    * @param version that of {@link #used} or {@link #decided}
    */
   public long among(String model, long version, Collection<Long> listed) {
+    return among(model, version, listed, each -> isTakenOut(model, each));
+  }
+
+  private long among(String model, long version, Collection<Long> listed, Predicate<Long> isOut) {
     if (listed.contains(version)) {
       return version;
     }
     NavigableSet<Long> choices = new TreeSet<>(listed);
     long newest = latest(model).era();
-    Predicate<Long> unusable = each -> each > newest || isTakenOut(model, each);
+    Predicate<Long> unusable = each -> each > newest || isOut.test(each);
     if (!choices.stream().allMatch(unusable)) {
       choices.removeIf(unusable);
     }
@@ -290,6 +300,16 @@ public final class NameVersions {
     adopt(model, held);
     Unloading unloading = plan(model, held, versions, reach);
     return leavesVersion(model, unloading, reach) ? unloading.successor() : 0;
+  }
+
+  /** Like {@link #successor}, for a {@code Model} document that lists some versions. */
+  public synchronized long successorAmong(
+      String model, Collection<Long> listed, Set<Long> versions, Reach reach) {
+    long next = successor(model, versions, reach);
+    Unloading unloading = plan(model, copiesOf(model), versions, reach);
+    Predicate<Long> isOut = each -> unloading.takesOut(each) || isTakenOut(model, each);
+    long after = among(model, next == 0 ? decided(model) : next, listed, isOut);
+    return after == among(model, decided(model), listed) || isOut.test(after) ? 0 : after;
   }
 
   /**

@@ -350,6 +350,25 @@ class NameVersionsTest {
 
     assertAllUse(2);
     assertThat(first.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isEqualTo(1);
+    assertThat(first.versions.withoutHolder(true)).containsExactly(MODEL);
+  }
+
+  @Test
+  void tellsWhereAnUnloadMovesAnAliasThatLacksTheCurrentVersion() {
+    pushTwoVersions();
+    third.push(3);
+    mesh.settle();
+    assertAllUse(3);
+    List<Long> listed = List.of(1L, 2L);
+
+    assertThat(first.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isZero();
+    assertThat(first.versions.successorAmong(MODEL, listed, Set.of(2L), Reach.ALL_NODES))
+        .isEqualTo(1);
+    for (long staying : List.of(0L, 1L, 3L)) {
+      assertThat(first.versions.successorAmong(MODEL, listed, Set.of(staying), Reach.ALL_NODES))
+          .as("after an unload of version %d", staying)
+          .isZero();
+    }
   }
 
   @Test

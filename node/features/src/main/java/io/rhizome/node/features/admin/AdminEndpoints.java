@@ -109,11 +109,12 @@ public final class AdminEndpoints {
   }
 
   private CompletableFuture<JsonNode> unload(ServiceRequestContext ctx, JsonNode body) {
-    RequestFields fields = new RequestFields(body, "name", "version");
+    RequestFields fields = new RequestFields(body, "name", "version", "replace_vectors");
     UnloadModelRequest request =
         UnloadModelRequest.newBuilder()
             .setName(fields.requiredText("name"))
             .setVersion(fields.whole("version"))
+            .setReplaceVectors(fields.flag("replace_vectors"))
             .build();
     return routes.call(
         withProof(ctx, AdminServiceGrpc.getUnloadModelMethod(), request)::unloadModel, request);

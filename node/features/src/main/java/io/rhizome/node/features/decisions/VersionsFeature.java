@@ -189,6 +189,16 @@ public final class VersionsFeature implements Feature {
 
   private Problem downProblem(String model) {
     long version = versions.decided(model);
+    long next = versions.successor(model, Set.of(version), NameVersions.Reach.ALL_NODES);
+    if (next != 0 && vectors.mayDiffer(model, version, next)) {
+      return ProblemKind.MODEL_DOWN.of(
+          model,
+          "",
+          "model %s is down: no node serves its current version, %d, and version %d may give other vectors"
+              .formatted(model, version, next),
+          "start a holder, or run `rhizome model load %1$s --version %2$d`; or run `rhizome model unload %1$s --version %2$d --replace-vectors`, and build the search index again"
+              .formatted(model, version));
+    }
     return ProblemKind.MODEL_DOWN.of(
         model,
         "",
@@ -237,8 +247,11 @@ public final class VersionsFeature implements Feature {
     @Override
     public CompletableFuture<Boolean> onUnloading(
         String model, Set<Long> unloaded, NameVersions.Reach reach) {
-      long next = versions.successor(model, unloaded, reach);
-      return (next == 0 ? CompletableFuture.completedFuture(null) : vectors.checkMove(model, next))
+      return vectors
+          .checkUnload(
+              model,
+              versions.successor(model, unloaded, reach),
+              listed -> versions.successorAmong(model, listed, unloaded, reach))
           .thenCompose(passed -> spread(versions.onUnloading(model, unloaded, reach)));
     }
 

@@ -25,10 +25,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,9 +145,30 @@ public final class VectorsFeature implements Feature {
     return checkInTime(rules -> checkDocuments(rules, proposal.changes(), replace));
   }
 
-  /** Checks that an unload may give a model's name to another version. Does not block. */
-  public CompletableFuture<Void> checkMove(String model, long version) {
-    return checkInTime(rules -> rules.checkMove(model, model, version));
+  /**
+   * Checks that an unload may give a model's name, and each of its aliases, to another version.
+   * Does not block.
+   *
+   * @param next the version to which the model's own name moves; 0 if it stays
+   * @param nextAmong returns the same for an alias of some versions
+   */
+  public CompletableFuture<Void> checkUnload(
+      String model, long next, ToLongFunction<List<Long>> nextAmong) {
+    Map<String, Long> moves = new TreeMap<>(Map.of(model, next));
+    for (VersionChoice choice : storedChoices()) {
+      if (choice.model().equals(model) && !choice.splits() && choice.versions().size() > 1) {
+        moves.put(choice.document().name(), nextAmong.applyAsLong(choice.versions()));
+      }
+    }
+    moves.values().removeIf(version -> version == 0);
+    return moves.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : checkInTime(
+            rules -> {
+              for (Map.Entry<String, Long> move : moves.entrySet()) {
+                rules.checkMove(move.getKey(), model, move.getValue());
+              }
+            });
   }
 
   /** Compares two versions by their recorded fingerprints alone. Does not block. */
