@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
 
 /** Takes the {@link VectorFingerprint} of a loaded embedder of texts or images. Blocks. */
 public final class VectorProbe {
@@ -69,7 +70,8 @@ public final class VectorProbe {
    *
    * @throws IOException if it gives no usable vectors; the message says why
    */
-  public static VectorFingerprint take(Executor executor, Digest id, Manifest model)
+  public static VectorFingerprint take(
+      Executor executor, Digest id, Manifest model, LongSupplier nanoClock)
       throws IOException, InterruptedException {
     boolean ofImages =
         !model.preprocess().isEmpty()
@@ -85,7 +87,8 @@ public final class VectorProbe {
                     executor,
                     id,
                     model,
-                    ofImages ? image(vectors.size()) : text.getBytes(StandardCharsets.UTF_8)));
+                    ofImages ? image(vectors.size()) : text.getBytes(StandardCharsets.UTF_8),
+                    nanoClock));
       }
       return VectorFingerprint.of(vectors);
     } catch (InferenceException | IllegalArgumentException e) {
@@ -93,7 +96,8 @@ public final class VectorProbe {
     }
   }
 
-  private static float[] run(Executor executor, Digest id, Manifest model, byte[] element)
+  private static float[] run(
+      Executor executor, Digest id, Manifest model, byte[] element, LongSupplier nanoClock)
       throws IOException, InterruptedException {
     TensorSpec input = model.clientInputs().get(0);
     Tensor row =
@@ -105,7 +109,7 @@ public final class VectorProbe {
             id,
             List.of(row),
             List.of(TaskOutputs.EMBEDDING),
-            System.nanoTime() + CALL_LIMIT.toNanos()),
+            nanoClock.getAsLong() + CALL_LIMIT.toNanos()),
         new Executor.Responses() {
           @Override
           public void onResponse(List<Tensor> outputs) {

@@ -134,7 +134,8 @@ final class Fingerprints {
   Vectors probe(SignedManifest loaded) throws ModelException {
     try {
       return Vectors.of(
-          label(loaded), VectorProbe.take(node.executor(), loaded.id(), loaded.manifest()));
+          label(loaded),
+          VectorProbe.take(node.executor(), loaded.id(), loaded.manifest(), node.runtime()::nanos));
     } catch (IOException e) {
       return new Vectors(
           label(loaded), null, loaded.manifest(), label(loaded) + ": " + e.getMessage());
