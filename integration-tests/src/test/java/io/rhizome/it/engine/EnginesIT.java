@@ -278,7 +278,7 @@ final class EnginesIT {
   @Test
   void aSleepingVllmLosesItsRequestToAnotherEngine() throws IOException, InterruptedException {
     engines.get(1).fail(Fault.SLEEP);
-    // It seems too long for the first engine, which never reads this field.
+    // The request seems too long for the first engine, which never reads this field.
     String body = chat(1, false).replaceFirst("\\{", "{\"user\":\"" + "x ".repeat(20_000) + "\",");
 
     assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())

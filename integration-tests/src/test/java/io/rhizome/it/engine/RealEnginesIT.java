@@ -233,7 +233,7 @@ final class RealEnginesIT {
         BodyHandlers.ofString());
   }
 
-  /** These tests come last, because they give the entry node engines of its own. */
+  /** The tests with this order give the entry node engines of its own, so they come last. */
   @Test
   @Order(4)
   void aStreamOutlivesLlamaCpp() throws IOException, InterruptedException {

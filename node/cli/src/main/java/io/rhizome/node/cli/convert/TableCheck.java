@@ -144,7 +144,7 @@ final class TableCheck {
     }
   }
 
-  /** One refused row fails its whole request, and the others must still be compared. */
+  /** A refused row fails its whole request, and the others must still be compared. */
   private void compareHalves(LocalTrial trial, JsonNode recorded, JsonNode rows, Example right)
       throws IOException, InterruptedException {
     int half = (rows.size() + 1) / 2;

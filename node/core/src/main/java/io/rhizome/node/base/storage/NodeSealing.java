@@ -200,7 +200,7 @@ public final class NodeSealing {
     List<Path> files = new ArrayList<>(List.of(data.resolve(NODE_KEY)));
     files.addAll(matching(data.resolve("identity"), ".*node\\.key.*"));
     files.addAll(StateDirectory.inspect(data, DiskSeal.NONE).unsealedSecrets());
-    // These also cover leftovers, and files whose checked copy is missing.
+    // The patterns also cover leftovers, and files whose checked copy is missing.
     files.addAll(matching(data.resolve("policy"), "\\.*(admissions|copy|recovering).*"));
     files.addAll(matching(data.resolve("secrets"), ".*"));
     files.addAll(matching(data, "\\.*(engines\\.json|mesh\\.key).*"));

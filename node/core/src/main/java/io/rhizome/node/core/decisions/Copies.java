@@ -32,7 +32,7 @@ public record Copies(List<Copy> all) {
   }
 
   /**
-   * One node's copy of one version.
+   * A node's copy of one version.
    *
    * @param present false if the node is away, and this is the last that is known of it
    * @param silent true if the node runs a release that tells nobody of its pushes

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a {@link Register}. Of two with one key, the one with the greater era holds, then
- * the one with the greater step, and then the one with the longer or else the greater value.
+ * An entry of a {@link Register}. Of two with one key, the one with the greater era holds, then the
+ * one with the greater step, and then the one with the longer or else the greater value.
  *
  * @param era a number that grows even if the decider has missed earlier decisions, such as the
  *     highest version that was pushed; 0 if there is none
@@ -40,7 +40,7 @@ public record Decision(Key key, long era, long step, String value) {
     SITE_VERSION,
     /** The version that a rollout has switched this site to. */
     SITE_ROLLOUT,
-    /** Whether an operator has taken one version out of service. */
+    /** The mark of a version that an operator has taken out of service. */
     SERVICE,
     /** The weights of an engine's model. */
     WEIGHTS,

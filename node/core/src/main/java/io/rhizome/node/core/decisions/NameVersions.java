@@ -560,7 +560,7 @@ public final class NameVersions {
     VersionEntry site = entry(Decision.Kind.SITE_VERSION, model);
     if (site.version() == 0 && mesh.version() != 0) {
       if (!mayKeepAnother(mesh.version(), held)) {
-        // This entry loses against any switch of the site, of which this node has not heard yet.
+        // The entry loses against any switch of the site, of which this node has not heard yet.
         write(
             Decision.Kind.SITE_VERSION,
             model,

@@ -31,7 +31,7 @@ public final class NameHolders {
   private final SortedMap<NodeId, Holder> holders = new TreeMap<>();
 
   /**
-   * One advertisement.
+   * An advertisement.
    *
    * @param refuses false unless the node is known to refuse requests that are meant for other
    *     weights

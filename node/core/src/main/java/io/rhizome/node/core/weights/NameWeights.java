@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the register says about one name of an engine's model. Only engines of one kind can tell
- * that their weights differ, so the name has a {@link KeptWeights} for each kind, and a further one
- * for its vectors. Immutable.
+ * The register's decisions on one name of an engine's model. Only engines of one kind can tell that
+ * their weights differ, so the name has a {@link KeptWeights} for each kind, and a further one for
+ * its vectors. Immutable.
  */
 public final class NameWeights {
   /** The request header in which the entry node tells a holder its {@link #header}. */

@@ -71,7 +71,7 @@ public final class WeightsKeeper {
   public record Listed(String engine, ModelOrigin origin, boolean pooled) {}
 
   /**
-   * What this node sees of one name.
+   * The holders of one name, as this node sees them.
    *
    * @param peers the origins that other nodes advertise, or advertised before they went away
    */
@@ -82,7 +82,7 @@ public final class WeightsKeeper {
   }
 
   /**
-   * What this node knows besides the holders.
+   * The inputs of a review besides the holders.
    *
    * @param isSilent tests for an engine that has not listed its models since the node started
    * @param heard whether the node has its peers' decisions

@@ -48,7 +48,7 @@ class NameDecisionsSimulationTest {
     /** The acts that each node has not followed yet, each as the version that it permits. */
     private final Map<Machine, List<Long>> permitted = new HashMap<>();
 
-    /** What the engines' name must keep, once nobody acts. */
+    /** The weights that the engines' name must keep, once nobody acts. */
     private Optional<Weights> weights = Optional.empty();
 
     private Optional<VectorFingerprint> vectors = Optional.empty();

@@ -73,7 +73,7 @@ final class AttachedEngine {
   /** The estimates of the engine's caches, by the same names. See {@link EngineChoice}. */
   private final Map<String, EngineCache> caches = new ConcurrentHashMap<>();
 
-  /** What is known of an Ollama's contexts, by the same names. */
+  /** The known contexts of an Ollama's models, by the same names. */
   private final Map<String, OllamaContexts> contexts = new ConcurrentHashMap<>();
 
   private final Map<String, PromptCaches> promptCaches = new ConcurrentHashMap<>();

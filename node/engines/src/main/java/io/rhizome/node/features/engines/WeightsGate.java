@@ -36,7 +36,7 @@ final class WeightsGate {
   private final BiFunction<List<Offer>, EngineListener, StreamHandle> send;
   private String objection = "";
 
-  /** Whether the objection holds only while another node can take the request. */
+  /** True if the objection holds only while another node can take the request. */
   private boolean declines;
 
   /** Creates the gate of a request. */

@@ -35,7 +35,7 @@ class WholeInputsTest {
   private final List<AutoCloseable> open = new ArrayList<>();
   private EngineRegistry node;
 
-  /** What a client gets: an answer, or else the response of the failure. */
+  /** The client's response: an answer, or else that of the failure. */
   private static final class Answer implements EngineListener {
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     final StringBuilder body = new StringBuilder();

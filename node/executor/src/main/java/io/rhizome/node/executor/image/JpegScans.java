@@ -47,7 +47,7 @@ final class JpegScans {
   private boolean progressive;
   boolean ycbcr;
 
-  /** One colour channel. It has {@code across} by {@code down} blocks in each coded unit. */
+  /** A colour channel. It has {@code across} by {@code down} blocks in each coded unit. */
   static final class Component {
     final int id;
     final int across;
@@ -190,7 +190,7 @@ final class JpegScans {
     }
   }
 
-  /** One pass over the image, with some bits of some coefficients. */
+  /** A pass over the image, with some bits of some coefficients. */
   private final class Scan {
     private final Bits bits = new Bits(in.duplicate());
     private final Map<Integer, Bits.Table> ownTables = Map.copyOf(tables);

@@ -28,7 +28,7 @@ public final class FreeMemory {
 
   private static final int RESERVE_DIVISOR = 3;
 
-  /** This share of the reserve stays free however full the heap is. */
+  /** The divisor of the share of the reserve that stays free however full the heap is. */
   private static final int LEAST_RESERVE_DIVISOR = 4;
 
   /** Above {@code memory.high}, the kernel slows a process down until it is of no use. */

@@ -127,7 +127,7 @@ final class SpeechRecognition implements ModelTask {
         texts.length,
         i -> {
           float[] samples;
-          // One request must not take all of the few ffmpeg processes.
+          // A single request must not take all of the few ffmpeg processes.
           synchronized (texts) {
             model.requireWanted();
             samples = read(files.get(i), i);

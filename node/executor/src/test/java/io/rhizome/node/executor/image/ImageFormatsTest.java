@@ -47,7 +47,7 @@ class ImageFormatsTest {
   void aReducedImageHasEveryThirdPixel(String name) throws Exception {
     EncodedImage image = EncodedImage.parse(ByteBuffer.wrap(file(name))).withoutOrientation();
     if (image.isWebp()) {
-      // Its decoder averages the pixels.
+      // WebP's decoder averages the pixels.
       assertThat(RasterPixels.decode(image, 3, false).width()).isEqualTo(7);
       return;
     }

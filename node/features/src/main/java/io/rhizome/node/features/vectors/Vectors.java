@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of the vectors of one version.
+ * The vectors of one version, as far as a node knows them.
  *
  * @param label the version in messages, such as {@code minilm:2}
  * @param fingerprint null if the version gives no vectors, or if they are unknown

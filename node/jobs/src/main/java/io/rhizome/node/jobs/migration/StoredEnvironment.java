@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 public final class StoredEnvironment {
   /**
-   * Those releases stored all system properties together with the environment. There are several
+   * Earlier releases stored all system properties together with the environment. There are several
    * names, because the end of a page may split one.
    */
   private static final Pattern PROPERTIES =

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the job stores of earlier releases must be rid of. It is apart from the daemon's other
- * migrations, because a store needs it again at each opening. It uses no other package of jobs.
+ * The removal of secrets from the job stores of earlier releases. It is apart from the daemon's
+ * other migrations, because a store needs it again at each opening. It uses no other package of
+ * jobs.
  */
 @NullMarked
 package io.rhizome.node.jobs.migration;

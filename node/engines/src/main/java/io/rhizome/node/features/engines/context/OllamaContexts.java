@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.context;
 
-/**
- * What a node has learned of the contexts of one model in one Ollama, and the choice of a larger
- * one. Thread-safe.
- */
+/** The known contexts of one model in one Ollama, and the choice of a larger one. Thread-safe. */
 public final class OllamaContexts {
   /**
    * Ollama loads a model again for each other context. So all chats get an enlarged context until

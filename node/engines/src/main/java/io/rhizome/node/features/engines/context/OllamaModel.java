@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * One model in one Ollama, as a {@link FittedChat} needs it.
+ * A model in one Ollama, as a {@link FittedChat} needs it.
  *
  * @param loadedTokens the model's context at the last probe; 0 if it was not loaded
  * @param askLoadedTokens asks Ollama for that context now. The future never fails.

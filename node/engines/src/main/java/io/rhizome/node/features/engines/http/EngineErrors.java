@@ -36,7 +36,7 @@ public final class EngineErrors {
   private static final Pattern BEYOND_THIS_ENGINE =
       anyOf(
           TOO_LONG.pattern(),
-          // It has tools, images, sound or a salt, or is of another task than the model.
+          // The request has tools, images, sound or a salt, or is of another task than the model.
           "does not support|not supported|not_supported_error|not a multimodal model",
           "cache_salt|tool choice requires|--tool-call-parser|requires --jinja",
           "may be provided in one prompt|only supports text input|does not logits computation");

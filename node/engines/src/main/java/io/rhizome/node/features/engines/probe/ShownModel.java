@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * What Ollama's {@code /api/show} says of a model.
+ * A model as Ollama's {@code /api/show} describes it.
  *
  * @param trainedTokens the largest context that Ollama gives it; 0 if that is unknown
  * @param promptBytes the size of the texts that it adds to each prompt

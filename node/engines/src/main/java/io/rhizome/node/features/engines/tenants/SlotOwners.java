@@ -35,12 +35,12 @@ final class SlotOwners {
     long lastUse;
   }
 
-  /** One request's use of the server. */
+  /** A request's use of the server. */
   final class Use {
     /** The slot for the request; -1 if the server chooses. */
     final int slot;
 
-    /** Whether the request may use the slot's cache. */
+    /** True if the request may use the slot's cache. */
     final boolean reuses;
 
     /** The idle slots to overwrite first, because the server may choose one of them. */

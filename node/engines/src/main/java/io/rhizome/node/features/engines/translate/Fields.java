@@ -57,7 +57,7 @@ public final class Fields {
           }
         }
       } catch (IOException e) {
-        // What was read so far counts.
+        // The fields that were read so far count.
       }
       return new Survey(tokens, dimensions, truncate);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What nodes of release 0.6 need from pipelines. The next release deletes this package and the
- * calls to it. Depends on {@code sources}.
+ * The code that nodes of release 0.6 need from pipelines. The next release deletes this package and
+ * the calls to it. Depends on {@code sources}.
  */
 @NullMarked
 package io.rhizome.node.features.pipelines.previous;

@@ -61,7 +61,7 @@ final class MessageBuffer {
     private final Runnable release;
     private final Runnable acknowledge;
 
-    /** Its place in the queue, if it was written while it ran. */
+    /** The message's place in the queue, if it was written while it ran. */
     private long sequence = -1;
 
     /**

@@ -25,14 +25,14 @@ final class Embeddings implements TaskRequest {
   /** The name by which the client knows the model. */
   private String model = "";
 
-  /** Whether vectors are wanted as the base64 of their little-endian floats. */
+  /** True if vectors are wanted as the base64 of their little-endian floats. */
   private boolean base64;
 
   /** The wanted size of vectors; 0 for the model's own. */
   private int dimensions;
 
   /**
-   * Whether vectors are wanted as the model pools them, as TEI's {@code "normalize": false} asks.
+   * True if vectors are wanted as the model pools them, as TEI's {@code "normalize": false} asks.
    */
   private boolean raw;
 
@@ -104,7 +104,7 @@ final class Embeddings implements TaskRequest {
     } else if (field.equals(Truncation.PERMISSION)) {
       Truncation.permit(request, TaskFields.flag(field, json));
     } else if (field.equals("truncate_prompt_tokens") && TaskFields.word(json).equals("-1")) {
-      // This is how clients of vLLM ask for a cut at the model's limit.
+      // Clients of vLLM ask in this way for a cut at the model's limit.
       Truncation.permit(request, true);
     } else if (field.equals("normalize") && route == TaskRoute.EMBEDDINGS) {
       raw = !TaskFields.flag(field, json);
