@@ -65,6 +65,8 @@
     <markdown-it.version>14.1.0</markdown-it.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <jsdiff.version>4.0.4</jsdiff.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
+    <jline.version>4.6.0</jline.version>
     <jmdns.version>3.6.5</jmdns.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.8</logback.version>
@@ -333,6 +335,21 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jline</groupId>
+        <artifactId>jline-terminal-jni</artifactId>
+        <version>${jline.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
