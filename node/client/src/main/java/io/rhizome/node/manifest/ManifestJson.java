@@ -2,11 +2,11 @@
 package io.rhizome.node.manifest;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonFactoryBuilder;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -70,7 +70,7 @@ public final class ManifestJson {
   private static final List<String> TENSOR_FIELDS = List.of("datatype", "name", "shape");
 
   private static final JsonFactory WRITER =
-      new JsonFactoryBuilder().characterEscapes(new CanonicalEscapes()).build();
+      JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
   private static final JsonMapper READER =
       JsonMapper.builder(
               JsonFactory.builder()

@@ -86,6 +86,20 @@ class ManifestJsonTest {
         .contains("\"k\":\"\u20ac$\\u000f\\nA'B\\\"\\\\\\\"/\ud83d\ude00\"");
   }
 
+  /** The digest is that of Python's {@code json.dumps}. Stored signatures depend on it. */
+  @Test
+  void theDigestOfAManifestWithEveryControlCharacterNeverChanges() {
+    StringBuilder text = new StringBuilder();
+    for (char character = 0; character < 0xa0; character++) {
+      text.append(character);
+    }
+    SortedMap<String, String> parameters = new TreeMap<>();
+    parameters.put("k", text + "\u2028\ud83d\ude00");
+
+    assertThat(Digest.sha256(ManifestJson.encode(manifest(parameters))))
+        .hasToString("c6e8ad4d02211d3fbfe9cf8dd1ec7eddd2db7ac5f7f0bec227f3a1dd23ec8e61");
+  }
+
   @Test
   void refusesAnUnknownFieldAndNamesTheNearest() {
     refuses(JSON.replace("\"engine\"", "\"engin\""), "'engin'", "'engine'");
