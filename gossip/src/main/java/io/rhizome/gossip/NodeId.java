@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
+import com.google.common.io.BaseEncoding;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -17,7 +18,7 @@ public final class NodeId implements Comparable<NodeId> {
   /** Length in bytes. */
   public static final int BYTES = 32;
 
-  private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
+  private static final BaseEncoding BASE32 = BaseEncoding.base32().lowerCase().omitPadding();
   private static final int TEXT_LENGTH = 52;
   private static final int SHORT_LENGTH = 8;
 
@@ -48,30 +49,14 @@ public final class NodeId implements Comparable<NodeId> {
 
   /** Reads what {@link #toString()} wrote; {@link IllegalArgumentException} for anything else. */
   public static NodeId parse(String text) {
-    if (text.length() != TEXT_LENGTH) {
+    if (text.length() != TEXT_LENGTH || !BASE32.canDecode(text)) {
       throw new IllegalArgumentException("a node id has 52 base32 characters: " + text);
     }
-    byte[] bytes = new byte[BYTES];
-    int buffer = 0;
-    int bits = 0;
-    int at = 0;
-    for (int i = 0; i < TEXT_LENGTH; i++) {
-      int value = ALPHABET.indexOf(text.charAt(i));
-      if (value < 0) {
-        throw new IllegalArgumentException("not a base32 character in node id: " + text);
-      }
-      buffer = (buffer << 5) | value;
-      bits += 5;
-      if (bits >= 8) {
-        bits -= 8;
-        bytes[at++] = (byte) (buffer >> bits);
-        buffer &= (1 << bits) - 1;
-      }
-    }
-    if (buffer != 0) {
+    NodeId id = of(BASE32.decode(text));
+    if (!id.toString().equals(text)) {
       throw new IllegalArgumentException("trailing bits set in node id: " + text);
     }
-    return new NodeId(bytes);
+    return id;
   }
 
   /**
@@ -113,18 +98,6 @@ public final class NodeId implements Comparable<NodeId> {
 
   @Override
   public String toString() {
-    StringBuilder text = new StringBuilder(TEXT_LENGTH);
-    int buffer = 0;
-    int bits = 0;
-    for (byte b : bytes) {
-      buffer = (buffer << 8) | (b & 0xff);
-      bits += 8;
-      while (bits >= 5) {
-        bits -= 5;
-        text.append(ALPHABET.charAt((buffer >> bits) & 31));
-      }
-      buffer &= (1 << bits) - 1;
-    }
-    return text.append(ALPHABET.charAt((buffer << (5 - bits)) & 31)).toString();
+    return BASE32.encode(bytes);
   }
 }

@@ -60,6 +60,7 @@ final class CoreRules {
               "java..",
               "org.jspecify..",
               "io.netty.util.collection",
+              "com.google.common.io",
               "io.rhizome.gossip",
               "io.rhizome.gossip.swim..",
               "io.rhizome.gossip.coordinate..");
