@@ -1,94 +1,79 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
-import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.text.Printable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintWriter;
-import java.lang.ProcessBuilder.Redirect;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import org.jline.terminal.Size;
+import org.jline.terminal.Terminal;
+import org.jline.terminal.TerminalBuilder;
+import org.jline.utils.AttributedString;
+import org.jline.utils.Display;
+import org.jline.utils.InfoCmp.Capability;
 
 /**
  * The terminal's alternate screen, with unbuffered keys. Restores the terminal when it is closed or
  * the process is interrupted.
  */
 final class FullScreen implements AutoCloseable {
-  /** Switches to the alternate screen, hides the cursor and turns line wrapping off. */
-  private static final String ENTER = "\033[?1049h\033[?25l\033[?7l";
+  private static final int DEFAULT_ROWS = 24;
+  private static final int DEFAULT_COLUMNS = 80;
 
-  private static final String LEAVE = "\033[?7h\033[?25h\033[?1049l";
-  private static final String HOME = "\033[H";
-  private static final String CLEAR_LINE = "\033[2K";
-  private static final String CLEAR_BELOW = "\033[J";
-  private static final Size DEFAULT_SIZE = new Size(24, 80);
-
-  private final PrintWriter out;
-  private final String savedSettings;
+  private final Terminal terminal;
+  private final Display display;
   private boolean closed;
 
-  record Size(int rows, int columns) {}
-
-  FullScreen(PrintWriter out) throws IOException {
-    this.out = out;
-    savedSettings = stty("-g");
+  private FullScreen(Terminal terminal) {
+    this.terminal = terminal;
+    display = new Display(terminal, true);
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "restore-terminal"));
-    // A read returns after a tenth of a second if no key is pressed.
-    stty("-icanon", "-echo", "min", "0", "time", "1");
-    out.print(ENTER);
+    terminal.enterRawMode();
+    terminal.puts(Capability.enter_ca_mode);
+    terminal.puts(Capability.cursor_invisible);
+    display.clear();
   }
 
-  /**
-   * Returns whether standard input and output are a terminal that can move its cursor. Windows
-   * lacks the {@code stty} that this class needs.
-   */
-  static boolean isAvailable() throws IOException, InterruptedException {
-    return !HostSystem.WINDOWS
-        && !"dumb".equals(System.getenv("TERM"))
-        && new ProcessBuilder("sh", "-c", "test -t 0 && test -t 1").inheritIO().start().waitFor()
-            == 0;
+  /** Returns empty unless standard input and output are a terminal that can move its cursor. */
+  static Optional<FullScreen> open() throws IOException {
+    Terminal terminal =
+        TerminalBuilder.builder()
+            .systemOutput(TerminalBuilder.SystemOutput.SysOut)
+            .nativeSignals(false)
+            .dumb(true)
+            .build();
+    if (terminal.getStringCapability(Capability.cursor_address) == null) {
+      terminal.close();
+      return Optional.empty();
+    }
+    return Optional.of(new FullScreen(terminal));
   }
 
-  Size size() throws IOException {
-    String[] size = stty("size").split(" ", -1);
-    return size.length != 2 || size[0].equals("0")
-        ? DEFAULT_SIZE
-        : new Size(Integer.parseInt(size[0]), Integer.parseInt(size[1]));
+  int rows() {
+    return terminal.getRows() > 0 ? terminal.getRows() : DEFAULT_ROWS;
   }
 
   /** Replaces the screen's content. Cuts off the lines and columns that do not fit. */
-  synchronized void draw(List<String> lines, Size size) {
+  synchronized void draw(List<String> lines) {
     if (!closed) {
-      out.print(
+      int columns = terminal.getColumns() > 0 ? terminal.getColumns() : DEFAULT_COLUMNS;
+      display.resize(Size.of(columns, rows()));
+      display.update(
           lines.stream()
-              .limit(size.rows())
-              .map(Printable::escape)
-              .map(line -> CLEAR_LINE + line.substring(0, Math.min(line.length(), size.columns())))
-              .collect(Collectors.joining("\n", HOME, CLEAR_BELOW)));
-      out.flush();
+              .limit(rows())
+              .map(
+                  line ->
+                      new AttributedString(Printable.escape(line)).columnSubSequence(0, columns))
+              .toList(),
+          0);
     }
   }
 
-  /** Returns the next key, or -1 if none is pressed in time. */
+  /** Returns the next key, or a negative number if none is pressed in time. */
   int awaitKey(Duration timeout) throws IOException {
-    long endNanos = System.nanoTime() + timeout.toNanos();
-    int key = -1;
-    while (key < 0 && System.nanoTime() - endNanos < 0) {
-      key = System.in.read();
-    }
-    return key;
-  }
-
-  private static String stty(String... arguments) throws IOException {
-    ProcessBuilder command =
-        new ProcessBuilder("stty").redirectInput(Redirect.INHERIT).redirectError(Redirect.DISCARD);
-    command.command().addAll(List.of(arguments));
-    try (InputStream output = command.start().getInputStream()) {
-      return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
-    }
+    return terminal.reader().read(timeout.toMillis());
   }
 
   @Override
@@ -97,12 +82,13 @@ final class FullScreen implements AutoCloseable {
       return;
     }
     closed = true;
-    out.print(LEAVE);
-    out.flush();
     try {
-      stty(savedSettings);
+      terminal.puts(Capability.cursor_visible);
+      terminal.puts(Capability.exit_ca_mode);
+      terminal.flush();
+      terminal.close();
     } catch (IOException e) {
-      out.println("cannot restore the terminal; run: stty sane");
+      throw new UncheckedIOException(e);
     }
   }
 }

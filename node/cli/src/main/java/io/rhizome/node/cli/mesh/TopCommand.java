@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -57,12 +58,13 @@ public final class TopCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     try (NodeClient client = node.connect()) {
       GetOverviewResponse first = fetch(client);
-      if (once || json || !FullScreen.isAvailable()) {
+      Optional<FullScreen> terminal = once || json ? Optional.empty() : FullScreen.open();
+      if (terminal.isEmpty()) {
         // Rates cover the time between two requests.
         Thread.sleep(INTERVAL.toMillis());
         print(fetch(client), out);
       } else {
-        try (FullScreen screen = new FullScreen(out)) {
+        try (FullScreen screen = terminal.get()) {
           follow(client, first, screen);
         }
       }
@@ -85,15 +87,14 @@ public final class TopCommand implements Callable<Integer> {
     long updatedNanos = System.nanoTime();
     String problem = "";
     while (true) {
-      FullScreen.Size size = screen.size();
-      List<String> lines = new ArrayList<>(view.lines(order, size.rows() - 1));
+      List<String> lines = new ArrayList<>(view.lines(order, screen.rows() - 1));
       lines.add(
           0,
           problem.isEmpty()
               ? "rhizome mesh top at %s   q: quit   s: sort (%s)"
                   .formatted(client.address(), order.name().toLowerCase(Locale.ROOT))
               : problem);
-      screen.draw(lines, size);
+      screen.draw(lines);
       int key = screen.awaitKey(INTERVAL);
       if (key == 'q') {
         return;
