@@ -4,6 +4,7 @@ package io.rhizome.node.features.pipelines.mqtt;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.mqtt.MqttEncoder;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.rhizome.node.base.outbound.Authorities;
@@ -84,7 +85,7 @@ public final class BrokerConnection implements AutoCloseable {
     }
     Packets packets = new Packets(broker.version5());
     SessionDriver opening = new SessionDriver(channel, packets, reading);
-    channel.pipeline().addLast(opening);
+    channel.pipeline().addLast(MqttEncoder.INSTANCE, opening);
     Future<?> registered = loop.register(channel);
     driver = opening;
     await(registered);

@@ -4,6 +4,7 @@ package io.rhizome.node.features.pipelines.mqtt;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import io.rhizome.node.features.pipelines.mqtt.BrokerMessage.Head;
 import java.io.IOException;
 import java.util.Map;
@@ -36,7 +37,7 @@ final class BrokerSession implements PacketReader.Listener {
 
   private final Packets packets;
   private final @Nullable Reading reading;
-  private final Consumer<ByteBuf> out;
+  private final Consumer<MqttMessage> out;
   private final Executor own;
   private final PacketReader reader;
   private final PublishWindow window;
@@ -58,7 +59,8 @@ final class BrokerSession implements PacketReader.Listener {
    * @param out writes a packet; does not block or throw
    * @param own runs a task on the session's thread, and then calls {@link #resume}
    */
-  BrokerSession(Packets packets, @Nullable Reading reading, Consumer<ByteBuf> out, Executor own) {
+  BrokerSession(
+      Packets packets, @Nullable Reading reading, Consumer<MqttMessage> out, Executor own) {
     this.packets = packets;
     this.reading = reading;
     this.out = out;
@@ -112,7 +114,7 @@ final class BrokerSession implements PacketReader.Listener {
       end(new IOException("it did not answer within %d s".formatted(unansweredSeconds - 1)), false);
     } else if (++secondsSincePing >= pingSeconds) {
       secondsSincePing = 0;
-      out.accept(Packets.ping());
+      out.accept(MqttMessage.PINGREQ);
       if (series != null) {
         series.onPingSent();
       }
@@ -178,9 +180,9 @@ final class BrokerSession implements PacketReader.Listener {
         reading.watch().onLost();
       }
       if (resumed && !earlierFilter.isEmpty() && !earlierFilter.equals(reading.filter())) {
-        out.accept(packets.unsubscribe(earlierFilter));
+        out.accept(Packets.unsubscribe(earlierFilter));
       }
-      out.accept(packets.subscribe(reading.filter()));
+      out.accept(Packets.subscribe(reading.filter()));
     }
   }
 

@@ -1,16 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
+import com.google.protobuf.CodedOutputStream;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.mqtt.MqttFixedHeader;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
+import io.netty.handler.codec.mqtt.MqttQoS;
+import io.netty.handler.codec.mqtt.MqttSubscriptionOption;
+import io.netty.handler.codec.mqtt.MqttSubscriptionOption.RetainedHandlingPolicy;
+import io.netty.handler.codec.mqtt.MqttVersion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The encoding of packets in one version of MQTT. */
+/**
+ * Builds packets in one version of MQTT for Netty's encoder, and reads the parts of a broker's.
+ * Netty's decoder is not used, because it holds a whole message in memory.
+ */
 record Packets(boolean version5) {
   static final int CONNACK = 2;
   static final int PUBLISH = 3;
@@ -34,13 +50,6 @@ record Packets(boolean version5) {
   static final int RECEIVE_MAXIMUM = 0x21;
   static final int MAXIMUM_PACKET_SIZE = 0x27;
 
-  private static final int CONNECT = 1;
-  private static final int SUBSCRIBE = 8;
-  private static final int UNSUBSCRIBE = 10;
-  private static final int PINGREQ = 12;
-  private static final int WILL_AT_QOS_1 = 0x0C;
-  private static final int WILL_RETAINED = 0x20;
-
   /**
    * The broker's patience with this client. Pings go out much more often, but none can pass a large
    * result on a slow link.
@@ -48,93 +57,81 @@ record Packets(boolean version5) {
   private static final int KEEP_ALIVE_SECONDS = 60;
 
   /**
-   * Encodes a CONNECT. It announces no Maximum Packet Size, because a broker discards larger
+   * Builds a CONNECT. It announces no Maximum Packet Size, because a broker discards larger
    * messages without telling anyone.
    *
    * @param persistent true for a session that never expires, false for none
    * @param user empty for an anonymous client
    * @param will the message that the broker publishes if the connection ends without a DISCONNECT
    */
-  ByteBuf connect(
+  MqttMessage connect(
       String clientId,
       boolean persistent,
       String user,
       String password,
       @Nullable Publication will) {
-    int willFlags = will == null ? 0 : WILL_AT_QOS_1 | (will.retained() ? WILL_RETAINED : 0);
-    int login = user.isEmpty() ? 0 : 0xC0;
-    int cleanStart = persistent ? 0 : 0x02;
-    ByteBuf body = writeText(Unpooled.buffer(), "MQTT");
-    body.writeByte(version5 ? 5 : 4)
-        .writeByte(login | willFlags | cleanStart)
-        .writeShort(KEEP_ALIVE_SECONDS);
-    if (version5 && persistent) {
-      body.writeByte(1 + Integer.BYTES + 1 + Short.BYTES);
-      body.writeByte(SESSION_EXPIRY).writeInt((int) NEVER_EXPIRES);
-      body.writeByte(RECEIVE_MAXIMUM).writeShort(Subscriber.MAX_UNACKNOWLEDGED);
-    } else {
-      writeNoProperties(body);
+    MqttMessageBuilders.ConnectBuilder connect =
+        MqttMessageBuilders.connect()
+            .protocolVersion(version5 ? MqttVersion.MQTT_5 : MqttVersion.MQTT_3_1_1)
+            .clientId(clientId)
+            .cleanSession(!persistent)
+            .keepAlive(KEEP_ALIVE_SECONDS);
+    if (persistent) {
+      MqttProperties session = new MqttProperties();
+      session.add(new IntegerProperty(SESSION_EXPIRY, (int) NEVER_EXPIRES));
+      session.add(new IntegerProperty(RECEIVE_MAXIMUM, Subscriber.MAX_UNACKNOWLEDGED));
+      connect.properties(session);
     }
-    writeText(body, clientId);
     if (will != null) {
-      writeText(writeNoProperties(body), will.topic());
-      body.writeShort(will.payload().length).writeBytes(will.payload());
+      connect
+          .willFlag(true)
+          .willQoS(MqttQoS.AT_LEAST_ONCE)
+          .willRetain(will.retained())
+          .willTopic(will.topic())
+          .willMessage(will.payload());
     }
     if (!user.isEmpty()) {
-      writeText(writeText(body, user), password);
+      connect.username(user).password(password.getBytes(StandardCharsets.UTF_8));
     }
-    return packet(CONNECT, 0, body);
+    return connect.build();
   }
 
   /** Subscribes at QoS 1. With MQTT 5, only a new subscription gets the retained messages. */
-  ByteBuf subscribe(String filter) {
-    ByteBuf body = writeNoProperties(Unpooled.buffer().writeShort(1));
-    return packet(SUBSCRIBE, 0x02, writeText(body, filter).writeByte(version5 ? 0x11 : 0x01));
+  static MqttMessage subscribe(String filter) {
+    MqttSubscriptionOption option =
+        new MqttSubscriptionOption(
+            MqttQoS.AT_LEAST_ONCE,
+            false,
+            false,
+            RetainedHandlingPolicy.SEND_AT_SUBSCRIBE_IF_NOT_YET_EXISTS);
+    return MqttMessageBuilders.subscribe().messageId(1).addSubscription(filter, option).build();
   }
 
-  ByteBuf unsubscribe(String filter) {
-    return packet(
-        UNSUBSCRIBE, 0x02, writeText(writeNoProperties(Unpooled.buffer().writeShort(2)), filter));
+  static MqttMessage unsubscribe(String filter) {
+    return MqttMessageBuilders.unsubscribe().messageId(2).addTopicFilter(filter).build();
   }
 
-  /** Publishes at QoS 1, without copying the payload. */
-  ByteBuf publish(Publication message, int number) {
-    ByteBuf head =
-        writeNoProperties(writeText(Unpooled.buffer(), message.topic()).writeShort(number));
-    return packet(
-        PUBLISH,
-        message.retained() ? 0x03 : 0x02,
-        Unpooled.wrappedBuffer(head, Unpooled.wrappedBuffer(message.payload())));
+  /** Publishes at QoS 1. Netty's builder would copy the payload. */
+  static MqttMessage publish(Publication message, int number) {
+    return new MqttPublishMessage(
+        new MqttFixedHeader(
+            MqttMessageType.PUBLISH, false, MqttQoS.AT_LEAST_ONCE, message.retained(), 0),
+        new MqttPublishVariableHeader(message.topic(), number),
+        Unpooled.wrappedBuffer(message.payload()));
   }
 
-  static ByteBuf acknowledge(int number) {
-    return packet(PUBACK, 0, Unpooled.copyShort(number));
+  /** Returns the size of a PUBLISH. Its length is a varint, as in Protocol Buffers. */
+  long publishBytes(Publication message) {
+    long body =
+        2L * Short.BYTES
+            + ByteBufUtil.utf8Bytes(message.topic())
+            + (version5 ? 1 : 0)
+            + message.payload().length;
+    return 1 + CodedOutputStream.computeUInt64SizeNoTag(body) + body;
   }
 
-  static ByteBuf ping() {
-    return packet(PINGREQ, 0, Unpooled.EMPTY_BUFFER);
-  }
-
-  static ByteBuf disconnect() {
-    return packet(DISCONNECT, 0, Unpooled.EMPTY_BUFFER);
-  }
-
-  private static ByteBuf packet(int type, int flags, ByteBuf body) {
-    ByteBuf header = Unpooled.buffer(5).writeByte(type << 4 | flags);
-    int left = body.readableBytes();
-    for (; left > 0x7F; left >>>= 7) {
-      header.writeByte((left & 0x7F) | 0x80);
-    }
-    return Unpooled.wrappedBuffer(header.writeByte(left), body);
-  }
-
-  private ByteBuf writeNoProperties(ByteBuf out) {
-    return version5 ? out.writeByte(0) : out;
-  }
-
-  private static ByteBuf writeText(ByteBuf out, String text) {
-    out.writeShort(ByteBufUtil.utf8Bytes(text)).writeCharSequence(text, StandardCharsets.UTF_8);
-    return out;
+  static MqttMessage acknowledge(int number) {
+    return MqttMessageBuilders.pubAck().packetId(number).build();
   }
 
   /** Reads a Variable Byte Integer. Returns -1 if the buffer ends before it does. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
-import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,7 +26,7 @@ final class PublishWindow {
   }
 
   private final Packets packets;
-  private final Consumer<ByteBuf> out;
+  private final Consumer<MqttMessage> out;
   private final Deque<Outgoing> waiting = new ArrayDeque<>();
   private final Map<Integer, Outgoing> inFlight = new HashMap<>();
   private long maxInFlight = Packets.MAX_NUMBER;
@@ -34,7 +34,7 @@ final class PublishWindow {
   private long bytesInFlight;
   private int lastNumber;
 
-  PublishWindow(Packets packets, Consumer<ByteBuf> out) {
+  PublishWindow(Packets packets, Consumer<MqttMessage> out) {
     this.packets = packets;
     this.out = out;
   }
@@ -78,18 +78,17 @@ final class PublishWindow {
         && bytesInFlight < MAX_BYTES_IN_FLIGHT) {
       Outgoing next = waiting.remove();
       lastNumber = lastNumber % Packets.MAX_NUMBER + 1;
-      ByteBuf packet = packets.publish(next.publication(), lastNumber);
-      if (packet.readableBytes() > maxPacketBytes) {
+      long bytes = packets.publishBytes(next.publication());
+      if (bytes > maxPacketBytes) {
         next.done()
             .completeExceptionally(
                 new MessageTooLargeException(
                     "the message has %d bytes, and its maximum packet size is %d"
-                        .formatted(packet.readableBytes(), maxPacketBytes)));
-        packet.release();
+                        .formatted(bytes, maxPacketBytes)));
       } else {
         inFlight.put(lastNumber, next);
         bytesInFlight += next.payloadBytes();
-        out.accept(packet);
+        out.accept(Packets.publish(next.publication(), lastNumber));
       }
     }
   }

@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import java.io.IOException;
 import java.net.SocketException;
 import java.util.concurrent.Future;
@@ -27,7 +28,7 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /** Sends the CONNECT packet on the connected channel. Thread-safe. */
-  void start(ByteBuf connect) {
+  void start(MqttMessage connect) {
     write(connect);
     Future<?> seconds =
         channel
@@ -55,7 +56,7 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  private void write(ByteBuf packet) {
+  private void write(MqttMessage packet) {
     var unused =
         channel.writeAndFlush(packet).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
   }
@@ -89,7 +90,7 @@ final class SessionDriver extends SimpleChannelInboundHandler<ByteBuf> {
   private void disconnect() {
     session.end(new IOException("the connection was closed"), false);
     var unused =
-        channel.writeAndFlush(Packets.disconnect()).addListener(ChannelFutureListener.CLOSE);
+        channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE);
     var unusedToo =
         channel.eventLoop().schedule(this::followSession, LINGER_SECONDS, TimeUnit.SECONDS);
   }

@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.mqtt.MqttEncoder;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
 import java.util.ArrayList;
@@ -49,8 +53,22 @@ class BrokerSessionTest implements Subscriber {
     return new BrokerSession(
         packets,
         reads ? new BrokerSession.Reading("t", this, new MessageIds(() -> 1), watch) : null,
-        packet -> sent.add(ByteBufUtil.hexDump(packet, 0, Math.min(16, packet.readableBytes()))),
+        packet -> sent.add(hexOfStart(encode(packet))),
         Runnable::run);
+  }
+
+  /** The encoder takes the version of MQTT from the CONNECT. */
+  private ByteBuf encode(MqttMessage packet) {
+    EmbeddedChannel channel = new EmbeddedChannel(MqttEncoder.INSTANCE);
+    channel.config().setAllocator(UnpooledByteBufAllocator.DEFAULT);
+    channel.writeOutbound(packets.connect("c", false, "", "", null));
+    channel.releaseOutbound();
+    channel.writeOutbound(packet);
+    return channel.readOutbound();
+  }
+
+  private static String hexOfStart(ByteBuf packet) {
+    return ByteBufUtil.hexDump(packet, 0, Math.min(16, packet.readableBytes()));
   }
 
   private void subscribe(boolean version5) {
@@ -107,9 +125,9 @@ class BrokerSessionTest implements Subscriber {
     subscribe(version5);
     ByteBuf stream =
         Unpooled.wrappedBuffer(
-            packets.publish(new Publication("large", new byte[20_000], false), 1),
-            packets.publish(new Publication("empty", new byte[0], false), 2),
-            packets.publish(new Publication("small", new byte[] {4, 2}, false), 3));
+            encode(Packets.publish(new Publication("large", new byte[20_000], false), 1)),
+            encode(Packets.publish(new Publication("empty", new byte[0], false), 2)),
+            encode(Packets.publish(new Publication("small", new byte[] {4, 2}, false), 3)));
     while (stream.isReadable()) {
       session.onBytes(stream.readSlice(1));
     }
@@ -119,6 +137,26 @@ class BrokerSessionTest implements Subscriber {
     assertThat(messages.get(0).payload()).isEmpty();
     assertThat(messages.get(2).payload().toByteArray()).containsExactly(4, 2);
     assertThat(sent).containsExactly("40020001", "40020002", "40020003");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void sendsTheBytesOfTheStandardAndKnowsTheirNumber(boolean version5) {
+    packets = new Packets(version5);
+    Publication will = new Publication("w", new byte[] {7}, true);
+
+    assertThat(ByteBufUtil.hexDump(encode(packets.connect("c", false, "u", "p", will))))
+        .isEqualTo(
+            version5
+                ? "101b00044d51545405ee003c0000016300000177000107000175000170"
+                : "101900044d51545404ee003c000163000177000107000175000170");
+    assertThat(hexOfStart(encode(Packets.subscribe("t"))))
+        .isEqualTo(version5 ? "820700010000017411" : "8206000100017401");
+    for (int bytes : new int[] {0, 120, 121, 122, 20_000}) {
+      Publication message = new Publication("é", new byte[bytes], false);
+      assertThat(packets.publishBytes(message))
+          .isEqualTo(encode(Packets.publish(message, 1)).readableBytes());
+    }
   }
 
   @Test
@@ -137,7 +175,7 @@ class BrokerSessionTest implements Subscriber {
   @Test
   void arrivingBytesCountAsLifeAndSilenceDoesNot() {
     subscribe(true);
-    ByteBuf slow = packets.publish(new Publication("t", new byte[MAX_BYTES], false), 1);
+    ByteBuf slow = encode(Packets.publish(new Publication("t", new byte[MAX_BYTES], false), 1));
     while (slow.isReadable()) {
       pass(BrokerSession.SILENCE_SECONDS);
       session.onBytes(slow.readSlice(Math.min(10, slow.readableBytes())));
@@ -153,7 +191,7 @@ class BrokerSessionTest implements Subscriber {
   void aSessionWithoutRoomWaitsAndKeepsItsConnection() {
     subscribe(true);
     full = true;
-    session.onBytes(packets.publish(new Publication("t", new byte[5], false), 1));
+    session.onBytes(encode(Packets.publish(new Publication("t", new byte[5], false), 1)));
     pass(3_600);
     assertThat(session.isWaiting()).isTrue();
     assertThat(session.ready).isCompleted();
