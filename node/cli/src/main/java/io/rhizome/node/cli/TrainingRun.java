@@ -16,12 +16,12 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
+import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +43,6 @@ final class TrainingRun {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(60);
 
   private static final long POLL_MILLIS = 20;
-  private static final int NOT_FOUND = 404;
 
   private static final List<String> COMMANDS =
       List.of("node ls", "node ls --json", "status", "model ls", "engine ls", "policy ls");
@@ -148,21 +147,19 @@ final class TrainingRun {
   }
 
   /** Loads the classes of the REST path's errors with a request for a missing model. */
-  private static void useHttp(Node node) throws IOException, InterruptedException {
+  private static void useHttp(Node node) throws IOException {
     URI infer = URI.create("http://" + node.httpEndpoint() + "/v2/models/none/infer");
     String body =
         "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[1]}]}";
-    HttpRequest request =
-        HttpRequest.newBuilder(infer)
-            .version(HttpClient.Version.HTTP_1_1)
-            .POST(HttpRequest.BodyPublishers.ofString(body))
-            .timeout(CALL_LIMIT)
-            .build();
-    int status =
-        HttpClient.newHttpClient()
-            .send(request, HttpResponse.BodyHandlers.discarding())
-            .statusCode();
-    if (status != NOT_FOUND) {
+    HttpURLConnection call = (HttpURLConnection) infer.toURL().openConnection(Proxy.NO_PROXY);
+    call.setReadTimeout((int) CALL_LIMIT.toMillis());
+    call.setRequestProperty("Content-Type", "application/json");
+    call.setRequestProperty("Connection", "close");
+    call.setDoOutput(true);
+    call.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
+    int status = call.getResponseCode();
+    call.disconnect();
+    if (status != HttpURLConnection.HTTP_NOT_FOUND) {
       throw new IOException(infer + " answered " + status);
     }
   }

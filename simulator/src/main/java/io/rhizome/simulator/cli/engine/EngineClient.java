@@ -13,10 +13,9 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
+import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +39,6 @@ final class EngineClient {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_REPLY_BYTES = 1 << 20;
-  private static final int OK = 200;
 
   /** Each of these is one token in the usual vocabularies. */
   private static final List<String> WORDS =
@@ -50,11 +48,6 @@ final class EngineClient {
 
   private final URI base;
   private final String key;
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(CONNECT_TIMEOUT)
-          .build();
   private final long startNanos = System.nanoTime();
 
   /** Each recording has other prompts, so that none is in the engine's cache. */
@@ -76,7 +69,7 @@ final class EngineClient {
         inParallel(
                 List.of(
                     () -> {
-                      try (InputStream in = send(request("models").build())) {
+                      try (InputStream in = send("models", "")) {
                         return text(in);
                       }
                     }))
@@ -111,11 +104,7 @@ final class EngineClient {
           .addObject()
           .put("role", "user")
           .put("content", words + ". Write a long story with these words.");
-      HttpRequest request =
-          request("chat/completions")
-              .header("Content-Type", "application/json")
-              .POST(HttpRequest.BodyPublishers.ofString(body.toString()))
-              .build();
+      String request = body.toString();
       chats.add(() -> time(request));
     }
     return inParallel(chats);
@@ -146,13 +135,14 @@ final class EngineClient {
     }
   }
 
-  private String time(HttpRequest request) throws IOException, InterruptedException {
+  private String time(String request) throws IOException {
     long sentNanos = System.nanoTime();
     long firstNanos = -1;
     long lastNanos = -1;
     JsonNode usage = JSON.missingNode();
     try (BufferedReader lines =
-        new BufferedReader(new InputStreamReader(send(request), StandardCharsets.UTF_8))) {
+        new BufferedReader(
+            new InputStreamReader(send("chat/completions", request), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         long nanos = System.nanoTime() - sentNanos;
         if (line.startsWith("data:") && line.contains("{")) {
@@ -187,26 +177,32 @@ final class EngineClient {
         usage.at("/prompt_tokens_details/cached_tokens").asInt());
   }
 
-  private HttpRequest.Builder request(String path) {
-    HttpRequest.Builder request = HttpRequest.newBuilder(base.resolve(path));
-    return key.isEmpty() ? request : request.header("Authorization", "Bearer " + key);
-  }
-
-  private InputStream send(HttpRequest request) throws IOException, InterruptedException {
-    HttpResponse<InputStream> response;
+  /** Posts the JSON, or sends a GET if it is empty. Returns the body of the response. */
+  private InputStream send(String path, String json) throws IOException {
+    HttpURLConnection call = (HttpURLConnection) base.resolve(path).toURL().openConnection();
+    call.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+    call.setReadTimeout((int) ANSWER_TIMEOUT.toMillis());
+    call.setInstanceFollowRedirects(false);
+    if (!key.isEmpty()) {
+      call.setRequestProperty("Authorization", "Bearer " + key);
+    }
     try {
-      response = http.send(request, HttpResponse.BodyHandlers.ofInputStream());
-    } catch (ConnectException e) {
+      if (!json.isEmpty()) {
+        call.setRequestProperty("Content-Type", "application/json");
+        call.setDoOutput(true);
+        call.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
+      }
+      if (call.getResponseCode() == HttpURLConnection.HTTP_OK) {
+        return call.getInputStream();
+      }
+    } catch (ConnectException | UnknownHostException e) {
       throw new IOException("cannot be reached; start the engine, or correct the URL", e);
     }
-    if (response.statusCode() != OK) {
-      try (InputStream in = response.body()) {
-        throw new IOException(
-            "answers %d, %s; check the URL, --model, --input and --key-file"
-                .formatted(response.statusCode(), Excerpt.of(text(in))));
-      }
+    try (InputStream in = call.getErrorStream()) {
+      throw new IOException(
+          "answers %d, %s; check the URL, --model, --input and --key-file"
+              .formatted(call.getResponseCode(), Excerpt.of(in == null ? "" : text(in))));
     }
-    return response.body();
   }
 
   private static String text(InputStream in) throws IOException {

@@ -3,10 +3,17 @@ package io.rhizome.node.features.warmup;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.netty.util.NetUtil;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -54,14 +61,28 @@ public final class WarmUpClient {
    * @param number makes the prompts differ from those of other rounds
    */
   public void sendRound(int number) throws IOException {
-    try (HttpConnection connection = new HttpConnection(http, TIMEOUT)) {
-      for (String node : nodes) {
-        connection.post("/v1/chat/completions", CHAT.formatted(chatModel(node), number, PROMPT));
-        connection.post("/v2/models/" + node + "/infer", TENSORS);
-        var unused =
-            grpc.withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
-                .modelInfer(tensors(node));
-      }
+    for (int i = 0; i < nodes.size(); i++) {
+      String node = nodes.get(i);
+      post("/v1/chat/completions", CHAT.formatted(chatModel(node), number, PROMPT), false);
+      post("/v2/models/" + node + "/infer", TENSORS, i == nodes.size() - 1);
+      var unused =
+          grpc.withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS).modelInfer(tensors(node));
+    }
+  }
+
+  /** Reads the whole response, so that the JDK reuses the connection unless this is the last. */
+  private void post(String path, String json, boolean last) throws IOException {
+    URI address = URI.create("http://" + NetUtil.toSocketAddressString(http) + path);
+    HttpURLConnection call = (HttpURLConnection) address.toURL().openConnection(Proxy.NO_PROXY);
+    call.setConnectTimeout((int) TIMEOUT.toMillis());
+    call.setReadTimeout((int) TIMEOUT.toMillis());
+    call.setRequestProperty("Content-Type", "application/json");
+    call.setRequestProperty("Accept-Encoding", "gzip");
+    call.setRequestProperty("Connection", last ? "close" : "keep-alive");
+    call.setDoOutput(true);
+    call.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
+    try (InputStream response = call.getInputStream()) {
+      response.transferTo(OutputStream.nullOutputStream());
     }
   }
 
