@@ -3,7 +3,7 @@
  * The membership of a mesh, as the rest of a node and its routers see it: nodes, their addresses
  * and the state that they advertise. Start at {@link io.rhizome.gossip.MembershipView}. The
  * protocol is in {@code swim}; its sockets, threads and ciphers are in {@code transport}. Imports
- * only the JDK and JSpecify.
+ * only the JDK, JSpecify and Guava's base 32.
  */
 @NullMarked
 package io.rhizome.gossip;

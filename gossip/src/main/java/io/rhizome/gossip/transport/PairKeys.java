@@ -8,6 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import javax.crypto.spec.SecretKeySpec;
+import org.bouncycastle.crypto.digests.SHA256Digest;
+import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
+import org.bouncycastle.crypto.params.HKDFParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,13 +113,17 @@ final class PairKeys {
     return pair;
   }
 
-  private SecretKeySpec derive(byte[] secret, NodeId sender, NodeId receiver, byte[] senderBoot) {
+  SecretKeySpec derive(byte[] secret, NodeId sender, NodeId receiver, byte[] senderBoot) {
     byte[] info =
         ByteBuffer.allocate(2 * NodeId.BYTES + senderBoot.length)
             .put(sender.bytes())
             .put(receiver.bytes())
             .put(senderBoot)
             .array();
-    return new SecretKeySpec(Hkdf.extract(secret, label).expand(info, KEY_BYTES), "AES");
+    HKDFBytesGenerator hkdf = new HKDFBytesGenerator(new SHA256Digest());
+    hkdf.init(new HKDFParameters(secret, label, info));
+    byte[] key = new byte[KEY_BYTES];
+    hkdf.generateBytes(key, 0, key.length);
+    return new SecretKeySpec(key, "AES");
   }
 }

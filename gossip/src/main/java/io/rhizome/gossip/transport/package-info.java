@@ -4,7 +4,8 @@
  * io.rhizome.gossip.swim.Swim}.
  *
  * <p>A packet's way in: {@code UdpTransport} -> {@code PacketSeal} -> {@code GossipCodec} -> {@code
- * Swim}; start reading at {@link io.rhizome.gossip.transport.GossipLoop}. May use Netty and SLF4J.
+ * Swim}; start reading at {@link io.rhizome.gossip.transport.GossipLoop}. May use Netty, SLF4J and
+ * Bouncy Castle.
  */
 @NullMarked
 package io.rhizome.gossip.transport;
