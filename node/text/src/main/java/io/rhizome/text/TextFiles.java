@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.text;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.Charset;
-import java.nio.charset.CoderResult;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads user-written text files in any {@link TextEncoding}. */
+/** Reads user-written text files of up to 4 MiB with a {@link TextReader}. */
 public final class TextFiles {
   private static final int MAX_BYTES = 4 << 20;
 
@@ -41,24 +39,12 @@ public final class TextFiles {
    * @throws InputException naming the line of the first byte that is not text
    */
   public static String decode(String name, byte[] content) {
-    Charset charset = TextEncoding.of(content);
-    int mark = TextEncoding.markBytes(content);
-    ByteBuffer in = ByteBuffer.wrap(content, mark, content.length - mark);
-    CharBuffer out = CharBuffer.allocate(content.length + 1);
-    CoderResult result = charset.newDecoder().decode(in, out, true);
-    String text = out.flip().toString();
-    if (result.isError()) {
-      long line = 1 + text.chars().filter(c -> c == '\n').count();
-      throw new InputException(
-          "%s:%d: byte 0x%02X after '%s' is not %s text; save the file as UTF-8"
-              .formatted(name, line, content[in.position()], lastWords(text), charset));
+    try {
+      return TextReader.readAll(new ByteArrayInputStream(content));
+    } catch (NotTextException e) {
+      throw new InputException(e.messageFor(name), e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return text;
-  }
-
-  /** The end of the last line, which shows where a fault is. */
-  private static String lastWords(String text) {
-    String line = text.substring(text.lastIndexOf('\n') + 1);
-    return line.substring(Math.max(0, line.length() - 24));
   }
 }

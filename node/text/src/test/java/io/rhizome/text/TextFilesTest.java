@@ -20,9 +20,23 @@ class TextFilesTest {
 
   @ParameterizedTest
   @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void readsUnicodeWithAndWithoutAByteOrderMark(Charset charset) {
-    assertThat(TextFiles.decode("f", TEXT.getBytes(charset))).isEqualTo(TEXT);
+  void readsUnicodeWithAByteOrderMark(Charset charset) {
     assertThat(TextFiles.decode("f", ("\uFEFF" + TEXT).getBytes(charset))).isEqualTo(TEXT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-16LE", "UTF-16BE", "UTF-32LE", "X-UTF-32LE-BOM", "X-UTF-32BE-BOM"})
+  void refusesWideCharactersThatWouldBeGarbled(Charset charset) {
+    assertThatThrownBy(() -> TextFiles.decode("f", "a: b\n".getBytes(charset)))
+        .hasMessageContainingAll("f:1: has a zero byte", "UTF-16 without", "save it as UTF-8");
+  }
+
+  @Test
+  void namesTheLineOfAFaultFarIntoTheFile() {
+    byte[] latin1 = ("a: b\r\n".repeat(5_000) + "ö\n").getBytes(StandardCharsets.ISO_8859_1);
+
+    assertThatThrownBy(() -> TextFiles.decode("f", latin1))
+        .hasMessageStartingWith("f:5001: is not text in UTF-8 at column 1;");
   }
 
   @Test
@@ -38,14 +52,14 @@ class TextFilesTest {
     assertThatThrownBy(() -> TextFiles.decode("f.yaml", latin1))
         .isInstanceOf(InputException.class)
         .hasMessage(
-            "f.yaml:2: byte 0xF6 after 'name: Gr' is not UTF-8 text; save the file as UTF-8");
+            "f.yaml:2: is not text in UTF-8 at column 9; save it as UTF-8, and a workbook as CSV UTF-8");
   }
 
   @Test
   void aCharacterThatIsCutOffIsRefused() {
     byte[] cut = {'a', (byte) 0xC3};
 
-    assertThatThrownBy(() -> TextFiles.decode("f", cut)).hasMessageContaining("0xC3 after 'a'");
+    assertThatThrownBy(() -> TextFiles.decode("f", cut)).hasMessageContaining("at column 2");
   }
 
   @Test

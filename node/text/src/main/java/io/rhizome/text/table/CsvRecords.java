@@ -13,16 +13,35 @@ import java.io.IOException;
 import java.io.Reader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Splits text into the records of RFC 4180, with any separator. Skips empty records. */
+/**
+ * Splits every table into records, as RFC 4180 does but with any separator. Skips empty records.
+ */
 public final class CsvRecords implements Closeable {
+  /** This separator stands for any run of white space. Such a table has no quotes. */
+  public static final char SPACES = ' ';
+
+  /** No text has this character, so each row is one cell. */
+  static final char NO_SEPARATOR = 0;
+
+  private static final Pattern DECLARED =
+      Pattern.compile("\"?sep=(.)\"?[\r\n]", Pattern.CASE_INSENSITIVE);
+  private static final Pattern WHITE_SPACE = Pattern.compile("\\s+");
+
   private final String name;
+  private final boolean spaced;
   private final CsvParser csv;
   private long line;
 
   /** Reads the text; {@code name} is the file's name in messages. */
   public CsvRecords(String name, Reader text, char separator) throws IOException {
+    this(name, text, separator, true);
+  }
+
+  CsvRecords(String name, Reader text, char separator, boolean quoted) throws IOException {
     CsvFactory factory =
         CsvFactory.builder()
             .streamReadConstraints(
@@ -33,7 +52,18 @@ public final class CsvRecords implements Closeable {
             .build();
     this.name = name;
     this.csv = factory.createParser(text);
-    csv.setSchema(CsvSchema.emptySchema().withColumnSeparator(separator));
+    this.spaced = separator == SPACES;
+    CsvSchema schema =
+        CsvSchema.emptySchema().withColumnSeparator(spaced ? NO_SEPARATOR : separator);
+    csv.setSchema(quoted && !spaced ? schema : schema.withoutQuoteChar());
+  }
+
+  /**
+   * Returns the separator that a first line such as {@code sep=;} names; empty if there is none.
+   */
+  static String declaredSeparator(String head) {
+    Matcher declared = DECLARED.matcher(head);
+    return declared.lookingAt() ? declared.group(1) : "";
   }
 
   /** Returns the cells of the next record, or null at the end. */
@@ -53,7 +83,7 @@ public final class CsvRecords implements Closeable {
             throw malformed("it is too long");
           }
         } else if (cells.stream().anyMatch(cell -> !cell.isEmpty())) {
-          return cells;
+          return spaced ? List.of(WHITE_SPACE.split(cells.get(0), -1)) : cells;
         }
       }
       return null;

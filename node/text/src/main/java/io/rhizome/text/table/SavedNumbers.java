@@ -23,6 +23,9 @@ public final class SavedNumbers {
   private @Nullable String provesPoint;
   private @Nullable String provesComma;
 
+  /** A cell that was read with a decimal point without proof. */
+  private @Nullable String assumedPoint;
+
   /** Prepares for a file whose cells are divided by the separator. */
   public SavedNumbers(String file, char separator) {
     this.file = file;
@@ -79,8 +82,24 @@ public final class SavedNumbers {
    * @throws ConfigException if the cell is no number, or the file does not tell which one
    */
   public double parse(String cell, long line, String what) {
+    return Double.parseDouble(toPlain(cell, line, what));
+  }
+
+  /**
+   * Like {@link #parse}, but returns the digits with a decimal point and no other separator. A
+   * reader that has only one pass observes each cell just before this call.
+   */
+  public String toPlain(String cell, long line, String what) {
     if (isPlain(cell)) {
-      return Double.parseDouble(cell);
+      return cell;
+    }
+    if (assumedPoint != null && provesComma != null) {
+      throw refusal(
+          line,
+          what,
+          cell,
+          "has a decimal comma, so %s above it is unclear; save the file with a decimal point"
+              .formatted(Excerpt.of(assumedPoint)));
     }
     boolean point = WITH_POINT.matcher(cell).matches();
     boolean comma = WITH_COMMA.matcher(cell).matches();
@@ -91,8 +110,7 @@ public final class SavedNumbers {
       point = usesPoint(cell, line, what);
     }
     String plain = GROUPING.matcher(cell).replaceAll("").replace('−', '-');
-    return Double.parseDouble(
-        point ? plain.replace(",", "") : plain.replace(".", "").replace(',', '.'));
+    return point ? plain.replace(",", "") : plain.replace(".", "").replace(',', '.');
   }
 
   private boolean usesPoint(String cell, long line, String what) {
@@ -101,6 +119,7 @@ public final class SavedNumbers {
     }
     // Programs that write decimal commas separate cells with semicolons, and never with commas.
     if (provesPoint == null && (separator == ',' || (separator != ';' && cell.contains(".")))) {
+      assumedPoint = cell;
       return true;
     }
     throw refusal(

@@ -13,9 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -27,26 +26,47 @@ import org.jspecify.annotations.Nullable;
 public final class SavedTable {
   private static final String SEPARATORS = ",;\t|";
 
-  /** No text has this character, so each row is one cell. */
-  private static final char NO_SEPARATOR = 0;
+  /** The header must be among this many first rows. */
+  public static final int MAX_ROWS_TO_HEADER = 20;
 
-  private static final Pattern DECLARED =
-      Pattern.compile("\"?sep=(.)\"?[\r\n]", Pattern.CASE_INSENSITIVE);
-  private static final int MAX_ROWS_TO_HEADER = 20;
   private static final int MAX_LISTED = 12;
 
   private final SavedText file;
-  private final Candidate header;
+  private final Header header;
   private final int column;
 
-  /** A row near the start, as it reads with one of the separators. */
-  private record Candidate(char separator, long line, List<String> cells) {
+  /** A row near the start as it reads with one of the separators, taken as the header. */
+  public record Header(char separator, long line, List<String> cells) {
     long width() {
       return cells.stream().filter(cell -> !cell.isEmpty()).count();
     }
+
+    /** Gives a record one cell for each column. Returns null unless it is a row of data. */
+    public @Nullable Row row(String file, long at, List<String> record) {
+      int columns = cells.size();
+      // Tables that were joined repeat their header.
+      if (at <= line || (columns > 1 && record.equals(cells))) {
+        return null;
+      }
+      if (record.stream().skip(columns).anyMatch(cell -> !cell.isEmpty())) {
+        throw new ConfigException(
+            "%s:%d: has %d cells, but the header has %d; put a text that holds %s into quotes"
+                .formatted(
+                    file,
+                    at,
+                    record.size(),
+                    columns,
+                    separator == '\t' ? "a tab" : "'" + separator + "'"));
+      }
+      return new Row(
+          at,
+          IntStream.range(0, columns)
+              .mapToObj(i -> i < record.size() ? record.get(i) : "")
+              .toList());
+    }
   }
 
-  private SavedTable(SavedText file, Candidate header, int column) {
+  private SavedTable(SavedText file, Header header, int column) {
     this.file = file;
     this.header = header;
     this.column = column;
@@ -64,6 +84,13 @@ public final class SavedTable {
   public interface Cursor extends Closeable {
     /** Returns the next row that is not empty, or null at the end. */
     @Nullable Row next() throws IOException;
+
+    /** Passes on all remaining rows. */
+    default void forEach(Consumer<Row> action) throws IOException {
+      for (Row row = next(); row != null; row = next()) {
+        action.accept(row);
+      }
+    }
   }
 
   /**
@@ -73,7 +100,7 @@ public final class SavedTable {
    */
   public static SavedTable withColumn(SavedText file, String column, String absent)
       throws IOException {
-    List<Candidate> rows = candidates(file);
+    List<Header> rows = candidates(file.head());
     Predicate<String> exact = column.strip()::equals;
     Predicate<String> named =
         rows.stream().anyMatch(row -> row.cells().stream().anyMatch(exact))
@@ -88,14 +115,15 @@ public final class SavedTable {
    * on.
    */
   public static SavedTable whole(SavedText file) throws IOException {
-    long skipped = DECLARED.matcher(file.head()).lookingAt() ? 1 : 0;
-    List<Candidate> rows = candidates(file).stream().filter(row -> row.line() > skipped).toList();
+    long skipped = CsvRecords.declaredSeparator(file.head()).isEmpty() ? 0 : 1;
+    List<Header> rows =
+        candidates(file.head()).stream().filter(row -> row.line() > skipped).toList();
     long firstLine = lineBelowTitle(rows);
-    Candidate first =
+    Header first =
         rows.stream()
             .filter(row -> row.line() >= firstLine)
             .min(
-                Comparator.comparingLong(Candidate::line)
+                Comparator.comparingLong(Header::line)
                     .thenComparingInt(
                         row ->
                             row.separator() == ','
@@ -113,7 +141,7 @@ public final class SavedTable {
     if (first.cells().stream().allMatch(SavedTable::isValue)) {
       List<String> positions =
           IntStream.rangeClosed(1, first.cells().size()).mapToObj(i -> "column_" + i).toList();
-      return new SavedTable(file, new Candidate(first.separator(), skipped, positions), 0);
+      return new SavedTable(file, new Header(first.separator(), skipped, positions), 0);
     }
     return new SavedTable(file, first, 0);
   }
@@ -129,11 +157,11 @@ public final class SavedTable {
    * Returns the line of the first row with several cells, or 0 if a value lies in or above it. A
    * title has only its first cell.
    */
-  private static long lineBelowTitle(List<Candidate> rows) {
+  private static long lineBelowTitle(List<Header> rows) {
     long line =
         rows.stream()
             .filter(row -> row.cells().stream().skip(1).anyMatch(cell -> !cell.isEmpty()))
-            .mapToLong(Candidate::line)
+            .mapToLong(Header::line)
             .min()
             .orElse(0);
     boolean hasValue =
@@ -146,7 +174,7 @@ public final class SavedTable {
 
   /** Finds the header that has a column with one of the {@link ColumnName#key keys}. */
   public static SavedTable withAnyOf(SavedText file, List<String> keys) throws IOException {
-    List<Candidate> rows = candidates(file);
+    List<Header> rows = candidates(file.head());
     String key =
         keys.stream()
             .filter(
@@ -162,25 +190,8 @@ public final class SavedTable {
   }
 
   private static SavedTable of(
-      SavedText file, List<Candidate> rows, Predicate<String> named, String absent) {
-    List<Candidate> matches =
-        rows.stream().filter(row -> row.cells().stream().anyMatch(named)).toList();
-    // A title may equal the column's name, but it has only one cell.
-    Candidate header =
-        matches.stream()
-            .filter(row -> row.width() > 1)
-            .min(Comparator.comparingLong(Candidate::line).thenComparingLong(row -> -row.width()))
-            .filter(
-                row ->
-                    row.line() == matches.stream().mapToLong(Candidate::line).min().orElse(0)
-                        || isFirstWide(row, rows))
-            .or(
-                () ->
-                    matches.stream()
-                        .min(
-                            Comparator.comparingLong(Candidate::line)
-                                .thenComparingInt(row -> -row.cells().size())))
-            .orElseThrow(() -> missing(file, absent, rows));
+      SavedText file, List<Header> rows, Predicate<String> named, String absent) {
+    Header header = findHeader(rows, named).orElseThrow(() -> missing(file, absent, rows));
     int[] indexes =
         IntStream.range(0, header.cells().size())
             .filter(i -> named.test(header.cells().get(i)))
@@ -191,15 +202,43 @@ public final class SavedTable {
               .formatted(
                   file.name(), header.line(), indexes.length, header.cells().get(indexes[0])));
     }
-    // A file with one column has no separator, so its texts may hold commas without quotes.
-    char separator = header.cells().size() == 1 ? NO_SEPARATOR : header.separator();
-    return new SavedTable(
-        file, new Candidate(separator, header.line(), header.cells()), indexes[0]);
+    return new SavedTable(file, header, indexes[0]);
+  }
+
+  /** Finds the header in the first lines of a table that is still arriving. */
+  public static Optional<Header> findHeader(String head, Predicate<String> named)
+      throws IOException {
+    return findHeader(candidates(head), named);
+  }
+
+  private static Optional<Header> findHeader(List<Header> rows, Predicate<String> named) {
+    List<Header> matches =
+        rows.stream().filter(row -> row.cells().stream().anyMatch(named)).toList();
+    // A title may equal the column's name, but it has only one cell.
+    return matches.stream()
+        .filter(row -> row.width() > 1)
+        .min(Comparator.comparingLong(Header::line).thenComparingLong(row -> -row.width()))
+        .filter(
+            row ->
+                row.line() == matches.stream().mapToLong(Header::line).min().orElse(0)
+                    || isFirstWide(row, rows))
+        .or(
+            () ->
+                matches.stream()
+                    .min(
+                        Comparator.comparingLong(Header::line)
+                            .thenComparingInt(row -> -row.cells().size())))
+        // A file with one column has no separator, so its texts may hold commas without quotes.
+        .map(
+            row ->
+                row.cells().size() == 1
+                    ? new Header(CsvRecords.NO_SEPARATOR, row.line(), row.cells())
+                    : row);
   }
 
   /** Returns whether a row begins a table: those above it have one cell, and the next has more. */
-  private static boolean isFirstWide(Candidate row, List<Candidate> rows) {
-    List<Candidate> same =
+  private static boolean isFirstWide(Header row, List<Header> rows) {
+    List<Header> same =
         rows.stream().filter(other -> other.separator() == row.separator()).toList();
     int index = same.indexOf(row);
     return same.stream().limit(index).allMatch(above -> above.width() == 1)
@@ -212,20 +251,19 @@ public final class SavedTable {
     return Normalizer.normalize(name, Normalizer.Form.NFKC).strip().toLowerCase(Locale.ROOT);
   }
 
-  private static List<Candidate> candidates(SavedText file) throws IOException {
-    String head = file.head();
-    Matcher declared = DECLARED.matcher(head);
-    String separators = declared.lookingAt() ? declared.group(1) : SEPARATORS;
-    List<Candidate> rows = new ArrayList<>();
+  private static List<Header> candidates(String head) throws IOException {
+    String declared = CsvRecords.declaredSeparator(head);
+    String separators = declared.isEmpty() ? SEPARATORS : declared;
+    List<Header> rows = new ArrayList<>();
     for (int i = 0; i < separators.length(); i++) {
       char separator = separators.charAt(i);
-      try (CsvRecords records = new CsvRecords(file.name(), new StringReader(head), separator)) {
+      try (CsvRecords records = new CsvRecords("", new StringReader(head), separator)) {
         for (int row = 0; row < MAX_ROWS_TO_HEADER; row++) {
           List<String> cells = records.next();
           if (cells == null) {
             break;
           }
-          rows.add(new Candidate(separator, records.line(), cells));
+          rows.add(new Header(separator, records.line(), cells));
         }
       } catch (ConfigException malformed) {
         // Either this is not the separator, or the fault is reported when all rows are read.
@@ -234,10 +272,10 @@ public final class SavedTable {
     return rows;
   }
 
-  private static ConfigException missing(SavedText file, String absent, List<Candidate> rows) {
-    Optional<Candidate> widest =
+  private static ConfigException missing(SavedText file, String absent, List<Header> rows) {
+    Optional<Header> widest =
         rows.stream()
-            .max(Comparator.comparingLong(Candidate::width).thenComparingLong(row -> -row.line()));
+            .max(Comparator.comparingLong(Header::width).thenComparingLong(row -> -row.line()));
     String found =
         widest
             .map(
@@ -290,10 +328,9 @@ public final class SavedTable {
       @Override
       public @Nullable Row next() throws IOException {
         for (List<String> cells = records.next(); cells != null; cells = records.next()) {
-          // Tables that were joined repeat their header.
-          boolean repeated = cells.size() > 1 && cells.equals(header.cells());
-          if (records.line() > header.line() && !repeated) {
-            return row(records.line(), cells);
+          Row row = header.row(file.name(), records.line(), cells);
+          if (row != null) {
+            return row;
           }
         }
         return null;
@@ -304,22 +341,5 @@ public final class SavedTable {
         records.close();
       }
     };
-  }
-
-  private Row row(long line, List<String> cells) {
-    int width = columns().size();
-    if (cells.stream().skip(width).anyMatch(cell -> !cell.isEmpty())) {
-      throw new ConfigException(
-          "%s:%d: has %d cells, but the header has %d; put a text that holds %s into quotes"
-              .formatted(
-                  file.name(),
-                  line,
-                  cells.size(),
-                  width,
-                  header.separator() == '\t' ? "a tab" : "'" + header.separator() + "'"));
-    }
-    List<String> padded =
-        IntStream.range(0, width).mapToObj(i -> i < cells.size() ? cells.get(i) : "").toList();
-    return new Row(line, padded);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Tables as people and spreadsheets save them: any usual encoding, separator and way to write
- * numbers, with or without a title.
+ * Tables as people and spreadsheets save them: any usual separator and way to write numbers, with
+ * or without a title.
  *
  * <p>Start reading at {@link io.rhizome.text.table.SavedTable}. May use Jackson and {@code
  * io.rhizome.text}.

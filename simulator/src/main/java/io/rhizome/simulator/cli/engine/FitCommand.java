@@ -94,7 +94,7 @@ public final class FitCommand implements Callable<Integer> {
   }
 
   private static Recording read(Path file, PrintWriter err) throws IOException {
-    return new Recording(RecordingFile.read(file, err::println).tell(err::println));
+    return new Recording(RecordingFile.read(file).tell(err::println));
   }
 
   /** Returns the fields as a scenario writes them. */

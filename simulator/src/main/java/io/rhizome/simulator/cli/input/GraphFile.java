@@ -6,6 +6,8 @@ import io.rhizome.simulator.graph.Link;
 import io.rhizome.simulator.graph.Movement;
 import io.rhizome.text.InputException;
 import io.rhizome.text.table.ColumnName;
+import io.rhizome.text.table.CsvRecords;
+import io.rhizome.text.table.SavedRows;
 import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedTable.Row;
 import io.rhizome.text.table.SavedText;
@@ -36,6 +38,9 @@ final class GraphFile {
   /** Bounds the memory to about 200 MB. */
   private static final int MAX_POSITIONS = 2_000_000;
 
+  /** These first rows tell whether the file has a header. */
+  private static final int SAMPLED_ROWS = 1_000;
+
   private final Path file;
   private final TableCells cells;
   private final List<String> facts = new ArrayList<>();
@@ -49,13 +54,17 @@ final class GraphFile {
   private GraphFile(Path file, List<String> keys, List<String> bare, Consumer<String> warn)
       throws IOException {
     this.file = file;
-    SavedText text = InputFiles.open(file, warn);
-    List<List<String>> lines =
-        text.head().lines().map(TableCells::words).filter(words -> !words.isEmpty()).toList();
+    SavedText text = InputFiles.open(file);
+    SavedRows rows = SavedRows.of(text);
+    if (rows.separator() == '\t') {
+      // Published edge lists mix tabs and spaces.
+      rows = new SavedRows(text, CsvRecords.SPACES, false);
+    }
+    List<List<String>> lines = firstRows(rows);
     if (!lines.isEmpty() && hasHeader(lines, keys)) {
       cells = TableCells.of(SavedTable.withAnyOf(text, keys));
     } else {
-      cells = TableCells.ofWords(text, bare);
+      cells = TableCells.withoutHeader(rows, bare, Integer.MAX_VALUE);
       facts.add("no header");
       if (lines.stream().anyMatch(words -> words.size() > bare.size())) {
         warn.accept(
@@ -65,20 +74,46 @@ final class GraphFile {
     }
   }
 
+  private static List<List<String>> firstRows(SavedRows rows) throws IOException {
+    List<List<String>> first = new ArrayList<>();
+    try (SavedTable.Cursor cursor = rows.open()) {
+      for (Row row = cursor.next();
+          row != null && first.size() < SAMPLED_ROWS;
+          row = cursor.next()) {
+        first.add(row.cells());
+      }
+    }
+    return first;
+  }
+
+  private static boolean hasKey(List<String> cells, List<String> keys) {
+    return cells.stream().anyMatch(cell -> keys.contains(ColumnName.of(cell).key()));
+  }
+
   /** A first line such as "node1,node2" is a link if later lines name one of these sites. */
   private static boolean hasHeader(List<List<String>> lines, List<String> keys) {
-    List<String> first = lines.get(0);
+    // Below a title, only two known names tell a header from a link.
+    List<String> first =
+        lines.stream()
+            .limit(SavedTable.MAX_ROWS_TO_HEADER)
+            .filter(
+                row -> hasKey(row, keys) && hasKey(row, keys.equals(ONE) ? OTHER : List.of("x")))
+            .findFirst()
+            .orElse(lines.get(0));
     List<String> ends = first.subList(0, Math.min(2, first.size()));
     boolean isLink =
         ends.stream().anyMatch(word -> ColumnName.of(word).key().equals("node1"))
             && first.stream().noneMatch(LinkFields::isKnown)
-            && lines.stream().skip(1).flatMap(List::stream).anyMatch(ends::contains);
-    return !isLink && first.stream().anyMatch(word -> keys.contains(ColumnName.of(word).key()));
+            && lines.stream()
+                .filter(row -> !row.equals(first))
+                .flatMap(List::stream)
+                .anyMatch(ends::contains);
+    return !isLink && hasKey(first, keys);
   }
 
   /** Reads links that always exist, from an edge list or GraphML. */
   static Loaded<Graph> links(Path file, Consumer<String> warn) throws IOException {
-    if (InputFiles.open(file, warn).head().contains("<graphml")) {
+    if (InputFiles.open(file).head().contains("<graphml")) {
       return GraphMlFile.read(file);
     }
     GraphFile table = new GraphFile(file, ONE, List.of("source", "target"), warn);

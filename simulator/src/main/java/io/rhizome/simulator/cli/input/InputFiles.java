@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Opens the files that a user named. */
@@ -17,14 +16,14 @@ public final class InputFiles {
 
   private InputFiles() {}
 
-  static SavedText open(Path file, Consumer<String> warn) throws IOException {
+  static SavedText open(Path file) throws IOException {
     if (!Files.isRegularFile(file)) {
       throw new InputException(file + ": no such file");
     }
     if (PACKED.matcher(file.toString()).matches()) {
       throw new InputException(file + ": is compressed; unpack it first");
     }
-    return SavedText.of(file.toString(), file, warn);
+    return SavedText.of(file.toString(), file);
   }
 
   /**

@@ -63,11 +63,11 @@ public final class MatrixFile {
    *
    * @param unit the unit of the values; if null, that in the title, the corner or the column of a
    *     list, or else milliseconds. The name of a place is never taken for a unit.
-   * @param warn is told of gaps and of a guessed encoding
+   * @param warn is told of gaps
    */
   public static Loaded<LatencyMatrix> read(
       Path file, @Nullable TimeScale unit, Consumer<String> warn) throws IOException {
-    MatrixGrid grid = MatrixGrid.read(InputFiles.open(file, warn));
+    MatrixGrid grid = MatrixGrid.read(InputFiles.open(file));
     MatrixFile reader = new MatrixFile(file.toString(), grid.separator(), warn);
     reader.summary.addRows(grid.laterRows());
     reader.summary.cut(grid.laterRows(), "in later tables");

@@ -2,7 +2,8 @@
 package io.rhizome.simulator.cli.input;
 
 import io.rhizome.text.InputException;
-import io.rhizome.text.table.CsvRecords;
+import io.rhizome.text.table.SavedRows;
+import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedTable.Row;
 import io.rhizome.text.table.SavedText;
 import java.io.BufferedReader;
@@ -23,11 +24,6 @@ record MatrixGrid(char separator, List<Row> rows, long laterRows) {
   /** Bounds the memory to that of a square matrix of 2,000 places. */
   private static final int MAX_CELLS = 4_100_000;
 
-  private static final Pattern SPACES = Pattern.compile("\\s+");
-
-  /** A comma comes last, because it may be a decimal comma. */
-  private static final String SEPARATORS = "\t;|,";
-
   /** The line below the header of a Markdown table. */
   private static final Pattern RULE = Pattern.compile("(?=.*\\|)(?=.*---)[ |:-]+");
 
@@ -41,21 +37,17 @@ record MatrixGrid(char separator, List<Row> rows, long laterRows) {
     if (head.lines().anyMatch(RULE.asMatchPredicate())) {
       return markdown(file);
     }
-    char separator = separator(head);
+    SavedRows saved = SavedRows.of(file);
     List<Row> rows = new ArrayList<>();
     long cells = 0;
-    try (BufferedReader text = file.open();
-        CsvRecords records = new CsvRecords(file.name(), text, separator == ' ' ? 0 : separator)) {
-      for (List<String> row = records.next(); row != null; row = records.next()) {
-        List<String> split = separator == ' ' ? List.of(SPACES.split(row.get(0), -1)) : row;
-        cells += split.size();
+    try (SavedTable.Cursor cursor = saved.open()) {
+      for (Row row = cursor.next(); row != null; row = cursor.next()) {
+        cells += row.cells().size();
         requireBounded(file, cells);
-        if (!split.get(0).startsWith("#") || InputFiles.isGap(split.get(0))) {
-          rows.add(new Row(records.line(), split));
-        }
+        rows.add(row);
       }
     }
-    return new MatrixGrid(separator, trimmed(rows), 0);
+    return new MatrixGrid(saved.separator(), trimmed(rows), 0);
   }
 
   static void requireBounded(SavedText file, long cells) {
@@ -92,19 +84,6 @@ record MatrixGrid(char separator, List<Row> rows, long laterRows) {
           text.lines().filter(line -> line.contains("|") && !RULE.matcher(line).matches()).count();
       return new MatrixGrid('|', rows, later);
     }
-  }
-
-  /** Returns the first separator that at least half of the lines have, and at least two. */
-  private static char separator(String head) {
-    List<String> lines = head.lines().filter(line -> !line.isBlank()).limit(100).toList();
-    for (int i = 0; i < SEPARATORS.length(); i++) {
-      char separator = SEPARATORS.charAt(i);
-      long count = lines.stream().filter(line -> line.indexOf(separator) >= 0).count();
-      if (count >= Math.max(2, lines.size() / 2)) {
-        return separator;
-      }
-    }
-    return ' ';
   }
 
   private static List<Row> trimmed(List<Row> rows) {

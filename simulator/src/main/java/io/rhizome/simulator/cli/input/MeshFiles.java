@@ -173,9 +173,7 @@ public final class MeshFiles {
     Path path = path(file, setup.file());
     Loaded<RunTimes> sample =
         once(
-            samples,
-            List.of(path, setup.unit()),
-            () -> RunTimeFile.read(path, unit(setup.unit()), tell));
+            samples, List.of(path, setup.unit()), () -> RunTimeFile.read(path, unit(setup.unit())));
     FileSummary summary = sample.summary().copy();
     if (service != null) {
       summary.addFact("scaled to the service of " + FileSummary.time((double) service.toNanos()));

@@ -74,10 +74,10 @@ public final class PlaceFile {
   private static Loaded<List<Place>> read(
       Path file, String[] amountKeys, @Nullable String zoneColumn, Consumer<String> warn)
       throws IOException {
-    SavedText text = InputFiles.open(file, warn);
+    SavedText text = InputFiles.open(file);
     TableCells cells =
         GEONAMES_LINE.matcher(text.head()).lookingAt()
-            ? TableCells.withoutHeader(text, GEONAMES)
+            ? TableCells.ofTabs(text, GEONAMES)
             : TableCells.of(SavedTable.withAnyOf(text, List.of(NAME)));
     int name = cells.column(NAME);
     boolean placed = cells.find(LATITUDE) >= 0 && cells.find(LONGITUDE) >= 0;

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** Reads the times of an engine's answers, as {@code rhizome sim record} writes them. */
 public final class RecordingFile {
@@ -27,10 +26,8 @@ public final class RecordingFile {
   private RecordingFile() {}
 
   /** Returns the answers in the order in which their requests were sent. */
-  public static Loaded<List<TimedAnswer>> read(Path file, Consumer<String> warn)
-      throws IOException {
-    TableCells cells =
-        TableCells.of(SavedTable.withAnyOf(InputFiles.open(file, warn), List.of("time")));
+  public static Loaded<List<TimedAnswer>> read(Path file) throws IOException {
+    TableCells cells = TableCells.of(SavedTable.withAnyOf(InputFiles.open(file), List.of("time")));
     int time = cells.namedColumn("time");
     int input = cells.namedColumn("input_tokens");
     int output = cells.namedColumn("output_tokens");

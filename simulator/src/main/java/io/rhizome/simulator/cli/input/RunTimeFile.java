@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads measured run times: a column of a table, or one number in each line. */
@@ -27,9 +26,8 @@ final class RunTimeFile {
 
   private RunTimeFile() {}
 
-  static Loaded<RunTimes> read(Path file, @Nullable TimeScale stated, Consumer<String> warn)
-      throws IOException {
-    SavedText text = InputFiles.open(file, warn);
+  static Loaded<RunTimes> read(Path file, @Nullable TimeScale stated) throws IOException {
+    SavedText text = InputFiles.open(file);
     boolean bare =
         text.head()
             .lines()
@@ -38,7 +36,7 @@ final class RunTimeFile {
             .anyMatch(line -> SavedNumbers.isNumber(line.strip()));
     TableCells cells =
         bare
-            ? TableCells.withoutHeader(text, List.of("run time"))
+            ? TableCells.ofTabs(text, List.of("run time"))
             : TableCells.of(SavedTable.withAnyOf(text, COLUMN));
     int column = cells.column(COLUMN.toArray(String[]::new));
     FileUnit unit = FileUnit.of(stated, cells.columns().get(column));

@@ -5,10 +5,10 @@ import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
 import io.rhizome.text.table.ColumnName;
 import io.rhizome.text.table.SavedNumbers;
+import io.rhizome.text.table.SavedRows;
 import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedTable.Row;
 import io.rhizome.text.table.SavedText;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
@@ -43,72 +43,36 @@ final class TableCells {
         table.columns(),
         action -> {
           try (SavedTable.Cursor cursor = table.open()) {
+            cursor.forEach(action);
+          }
+        });
+  }
+
+  /** Reads a file without header, whose rows begin with these columns. */
+  static TableCells withoutHeader(SavedRows rows, List<String> columns, int maxCells) {
+    String file = rows.file().name();
+    return new TableCells(
+        file,
+        rows.separator(),
+        columns,
+        action -> {
+          try (SavedTable.Cursor cursor = rows.open()) {
             for (Row row = cursor.next(); row != null; row = cursor.next()) {
+              int size = row.cells().size();
+              if (size < columns.size() || size > maxCells) {
+                throw new InputException(
+                    "%s:%d: has %d cells; write %s"
+                        .formatted(file, row.line(), size, String.join(", ", columns)));
+              }
               action.accept(row);
             }
           }
         });
   }
 
-  /**
-   * Reads a file without header, whose lines begin with these columns. Spaces or commas separate
-   * them, and # or % starts a line of comment.
-   */
-  static TableCells ofWords(SavedText text, List<String> columns) {
-    return new TableCells(
-        text.name(),
-        ',',
-        columns,
-        action -> {
-          long number = 0;
-          try (BufferedReader lines = text.open()) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-              number++;
-              List<String> words = words(line);
-              if (words.size() >= columns.size()) {
-                action.accept(new Row(number, words));
-              } else if (!words.isEmpty()) {
-                throw new InputException(
-                    "%s:%d: has %d cells; write %s"
-                        .formatted(text.name(), number, words.size(), String.join(" ", columns)));
-              }
-            }
-          }
-        });
-  }
-
-  /** Splits a line as {@link #ofWords} does. */
-  static List<String> words(String line) {
-    String text = line.strip();
-    return text.isEmpty() || text.startsWith("#") || text.startsWith("%")
-        ? List.of()
-        : List.of(text.split("[\\s,;]+", -1));
-  }
-
   /** Reads a file without header and quotes, whose cells are separated by tabs. */
-  static TableCells withoutHeader(SavedText text, List<String> columns) {
-    return new TableCells(
-        text.name(),
-        '\t',
-        columns,
-        action -> {
-          long number = 0;
-          try (BufferedReader lines = text.open()) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-              number++;
-              List<String> cells = Stream.of(line.split("\t", -1)).map(String::strip).toList();
-              if (line.isBlank()) {
-                continue;
-              }
-              if (cells.size() != columns.size()) {
-                throw new InputException(
-                    "%s:%d: has %d cells, but the first line has %d; correct or remove the line"
-                        .formatted(text.name(), number, cells.size(), columns.size()));
-              }
-              action.accept(new Row(number, cells));
-            }
-          }
-        });
+  static TableCells ofTabs(SavedText text, List<String> columns) {
+    return withoutHeader(new SavedRows(text, '\t', false), columns, columns.size());
   }
 
   List<String> columns() {

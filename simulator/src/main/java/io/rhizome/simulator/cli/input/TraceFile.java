@@ -49,12 +49,12 @@ public final class TraceFile {
    *
    * @param unit the unit of times that are numbers; if null, that of the format or the column
    * @param columns the user's names of columns, by their usual ones such as {@code input_tokens}
-   * @param warn is told of a guessed encoding, and of columns that seem to matter but are not used
+   * @param warn is told of columns that seem to matter but are not used
    */
   public static Loaded<List<RecordedRequest>> read(
       Path file, @Nullable TimeScale unit, Map<String, String> columns, Consumer<String> warn)
       throws IOException {
-    return new TraceFile(InputFiles.open(file, warn), columns, warn).read(unit);
+    return new TraceFile(InputFiles.open(file), columns, warn).read(unit);
   }
 
   private Loaded<List<RecordedRequest>> read(@Nullable TimeScale unit) throws IOException {

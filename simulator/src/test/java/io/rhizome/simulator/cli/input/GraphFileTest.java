@@ -62,8 +62,21 @@ class GraphFileTest {
 
   @Test
   void warnsOfFurtherCellsInALaterLine() throws IOException {
-    assertThat(links("Boston,Albany\nNew York,Boston\n").links()).hasSize(2);
+    assertThat(links("Boston Albany\nNew York Boston\n").links()).hasSize(2);
     assertThat(warnings).singleElement().asString().contains("only the first 2 cells");
+  }
+
+  @Test
+  void readsTablesAsPeopleSaveThem() throws IOException {
+    for (String text :
+        List.of(
+            "Boston,Albany\nNew York,Boston\n",
+            "sep=;\n\"Boston\";Albany\n;\nNew York;Boston\n",
+            "Our links\n\nSource;Target\nBoston;Albany\nNew York;Boston\n")) {
+      assertThat(links(text).names()).as(text).containsExactly("Boston", "Albany", "New York");
+    }
+    assertThat(warnings).isEmpty();
+    assertThat(links("0 1 {'a': 1, 'b': 2}\n1 2 {'a': 1, 'b': 2}\n").names()).hasSize(3);
   }
 
   @Test

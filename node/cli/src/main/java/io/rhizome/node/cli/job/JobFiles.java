@@ -10,11 +10,10 @@ import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
-import io.rhizome.text.table.SavedText;
+import io.rhizome.text.NotTextException;
+import io.rhizome.text.TextReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.Reader;
-import java.io.StringWriter;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,18 +90,21 @@ record JobFiles(
     return String.valueOf(file.getFileName());
   }
 
-  /** Converts a text to UTF-8. A file that is no text is sent as it is, and fails as an item. */
+  /** Converts a text to UTF-8. A file that is not UTF-8 is sent as it is, and fails as an item. */
   private ByteString content(Path path) throws IOException {
+    ByteString file = ByteString.copyFrom(Files.readAllBytes(path));
     if (model.getInputsCount() == 1 && model.getInputs(0).getName().equals(TaskOutputs.TEXT)) {
-      try (Reader text = SavedText.of(idOf(path), path, warn).open()) {
-        StringWriter whole = new StringWriter();
-        text.transferTo(whole);
-        return ByteString.copyFromUtf8(whole.toString());
-      } catch (ConfigException e) {
-        warn.accept("warning: " + e.getMessage());
+      try {
+        return ByteString.copyFromUtf8(TextReader.readAll(file.newInput()));
+      } catch (NotTextException e) {
+        if (file.isValidUtf8()) {
+          // The node would take it for a text, and give a wrong result.
+          throw new ConfigException(e.messageFor(idOf(path)), e);
+        }
+        warn.accept("warning: " + e.messageFor(idOf(path)));
       }
     }
-    return ByteString.copyFrom(Files.readAllBytes(path));
+    return file;
   }
 
   @Override

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedText;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -20,6 +22,8 @@ import java.util.function.Consumer;
  * @param temporary true to delete the file on close
  */
 record JobInputFile(String name, Path path, boolean temporary) implements Closeable {
+  private static final int SIGNATURE_BYTES = 1 << 10;
+
   /** Opens a file, or {@code -} for standard input. Pipes are copied, to be read many times. */
   static JobInputFile open(String input, InputStream stdin) throws IOException {
     if (input.equals("-")) {
@@ -56,17 +60,17 @@ record JobInputFile(String name, Path path, boolean temporary) implements Closea
    * @param column the column or field of the texts; empty if the user named none
    */
   Optional<TextRows> rows(String column, Consumer<String> warn) throws IOException {
-    String head = SavedText.head(path).stripLeading();
+    String head = head().stripLeading();
     boolean objects = head.matches("(?s)\\{\\s*[\"}].*");
     if (objects && (!column.isEmpty() || JsonRows.begins(head))) {
-      return Optional.of(JsonRows.of(text(warn), column.isEmpty() ? JsonRows.USUAL_FIELD : column));
+      return Optional.of(JsonRows.of(text(), column.isEmpty() ? JsonRows.USUAL_FIELD : column));
     }
     if (head.matches("(?s)\\[\\s*[{\"].*") && !isNamed("txt|csv|tsv")) {
       throw new ConfigException(
           name + ": is one JSON array; put each element on a line of its own: jq -c '.[]' FILE");
     }
     if (!objects && (!column.isEmpty() || isNamed("csv|tsv|tab"))) {
-      SavedText table = text(warn);
+      SavedText table = text();
       return Optional.of(
           column.isBlank()
               ? new WholeRows(table, SavedTable.whole(table))
@@ -80,15 +84,29 @@ record JobInputFile(String name, Path path, boolean temporary) implements Closea
       warn.accept(
           "note: each line of " + name + " is read as one text; if it is a table, pass --column");
     }
-    return Optional.of(new LineRows(text(warn)));
+    return Optional.of(new LineRows(text()));
   }
 
   private boolean isNamed(String extensions) {
     return name.toLowerCase(Locale.ROOT).matches("(?s).*\\.(" + extensions + ")");
   }
 
-  private SavedText text(Consumer<String> warn) throws IOException {
-    return SavedText.of(name, path, warn);
+  private String head() throws IOException {
+    try {
+      return new SavedText(name, path).head();
+    } catch (ConfigException e) {
+      try (InputStream in = Files.newInputStream(path)) {
+        if (MediaFormat.isDecoded(ByteBuffer.wrap(in.readNBytes(SIGNATURE_BYTES)))) {
+          throw new ConfigException(
+              name + ": is an image or a recording; put it into a directory, and submit that", e);
+        }
+      }
+      throw e;
+    }
+  }
+
+  private SavedText text() throws IOException {
+    return SavedText.of(name, path);
   }
 
   @Override

@@ -70,8 +70,16 @@ class JobTextsTest {
       assertThat(texts(file("in.csv", "\ufeff" + CLEAN, charset), "text")).isEqualTo(TEXTS);
     }
     assertThat(warnings).isEmpty();
-    assertThat(texts(file("in.csv", CLEAN, "windows-1252"), "text")).isEqualTo(TEXTS);
-    assertThat(warnings).singleElement().asString().contains("in.csv:2", "Windows-1252");
+  }
+
+  @Test
+  void refusesAnEncodingThatItWouldHaveToGuess() {
+    assertThatThrownBy(() -> texts(file("in.csv", CLEAN, "windows-1252"), "text"))
+        .hasMessageContainingAll("in.csv:2: is not text in UTF-8", "CSV UTF-8");
+    assertThatThrownBy(() -> texts(file("in.csv", CLEAN, "UTF-16LE"), "text"))
+        .hasMessageContaining("UTF-16 without a byte order mark");
+    assertThatThrownBy(() -> texts(file("in.jpg", "\377\330\377\340", "ISO-8859-1"), ""))
+        .hasMessageContaining("put it into a directory");
   }
 
   @Test
@@ -101,11 +109,11 @@ class JobTextsTest {
     assertThatThrownBy(() -> table("text,text\na,b\n")).hasMessageContaining("2 columns are named");
     assertThatThrownBy(() -> texts(file("in.jsonl", "{\"review\":\"a\"}", "UTF-8"), ""))
         .hasMessageContaining("name the field with --column");
-    assertThatThrownBy(() -> table("PK\3\4\0")).hasMessageContaining("save a workbook as CSV");
+    assertThatThrownBy(() -> table("PK\3\4\0")).hasMessageContaining("a workbook as CSV");
     assertThatThrownBy(() -> texts(file("in.csv", CLEAN, "UTF-8"), ""))
         .hasMessageContaining("--column; line 1 has 'n', 'text'");
     assertThatThrownBy(() -> texts(file("in.txt", "Ã¼\nü", "ISO-8859-1"), ""))
-        .hasMessageContaining("in.txt:2: is not UTF-8 text, or mixes");
+        .hasMessageContaining("in.txt:2: is not text in UTF-8");
     assertThatThrownBy(() -> texts(file("in.json", "[{}]", "UTF-8"), ""))
         .hasMessageContaining("jq -c '.[]'");
     assertThatThrownBy(() -> texts(file("in.jsonl", "{\"text\":\"a\"}{}", "UTF-8"), ""))
@@ -125,12 +133,25 @@ class JobTextsTest {
   @Test
   void convertsTheTextsOfADirectoryAndOfThoseBelowIt() throws IOException {
     file("a.txt", "é", "UTF-16");
-    file("b.txt", "€", "windows-1252");
+    file("b.txt", "\ufeff€", "UTF-8");
     Files.createDirectory(dir.resolve("a"));
     file("a/b.txt", "below", "UTF-8");
 
     assertThat(texts(dir, "")).containsExactly("é", "€", "below");
     assertThat(items(dir, "", 1)).map(ModelInferRequest::getId).containsExactly("b.txt", "a/b.txt");
+  }
+
+  @Test
+  void noFileOfADirectoryIsGarbled() throws IOException {
+    file("a.txt", "€", "windows-1252");
+    // The node refuses an item that is not UTF-8.
+    assertThat(
+            items(dir, "", 0).get(0).getInputs(0).getContents().getBytesContents(0).isValidUtf8())
+        .isFalse();
+    assertThat(warnings).singleElement().asString().contains("a.txt:1: is not text in UTF-8");
+
+    file("b.txt", "wide", "UTF-16LE");
+    assertThatThrownBy(() -> texts(dir, "")).hasMessageContaining("b.txt:1: has a zero byte");
   }
 
   @Test

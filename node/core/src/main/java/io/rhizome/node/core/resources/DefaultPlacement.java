@@ -2,6 +2,7 @@
 package io.rhizome.node.core.resources;
 
 import io.rhizome.node.policy.Change;
+import io.rhizome.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ public final class DefaultPlacement {
     if (!Files.exists(file)) {
       return List.of();
     }
-    return ResourceYaml.parse(file.toString(), Files.readString(file)).stream()
+    return ResourceYaml.parse(file.toString(), TextFiles.read(file)).stream()
         .map(document -> Change.put(document.key(), document.body(), Change.ABSENT))
         .toList();
   }

@@ -151,7 +151,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
       return records().readCsv(number, line, made);
     }
     if (BatchLine.is(line)) {
-      return BatchLine.read(line, made).request();
+      return BatchLine.read(line).request();
     }
     return RecordLines.isRecord(line)
         ? records().readObject(line, made)

@@ -2,8 +2,9 @@
 package io.rhizome.node.features.frigate;
 
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.InputException;
+import io.rhizome.text.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -47,11 +48,10 @@ final class LabelMap {
 
   static LabelMap read(Path file) {
     try {
-      return new LabelMap(Files.readAllLines(file));
-    } catch (IOException e) {
+      return new LabelMap(TextFiles.read(file).lines().toList());
+    } catch (IOException | InputException e) {
       throw new ConfigException(
-          "'frigate.labels' must name a text file with one label a line, but %s cannot be read: %s"
-              .formatted(file, e));
+          "'frigate.labels' must name a text file with one label a line: " + e.getMessage(), e);
     }
   }
 

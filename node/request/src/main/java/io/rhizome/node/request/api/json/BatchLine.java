@@ -7,8 +7,6 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.rhizome.node.base.memory.CallMemory;
-import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.JsonRequestBody;
@@ -22,7 +20,6 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.text.Excerpt;
-import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -75,28 +72,13 @@ public record BatchLine(String customId, String path, byte[] body) {
     }
   }
 
-  /** Reads a line without memory accounting. */
+  /** Reads a line of {@link JsonLines}. */
   public static BatchLine read(byte[] line) throws MalformedException, RefusedException {
-    return read(line, CallMemory.hold());
-  }
-
-  /**
-   * Reads a line in UTF-8 or UTF-16.
-   *
-   * @param hold accounts for the memory of a conversion to UTF-8
-   */
-  public static BatchLine read(byte[] line, InFlightBytes.Hold hold)
-      throws MalformedException, RefusedException {
-    boolean isUtf8 = TextEncoding.of(line).equals(StandardCharsets.UTF_8);
-    Fields fields = new Fields(isUtf8 ? line : JsonObjects.fromUtf16(line, line.length, hold));
-    try (JsonParser parser = JsonRequestBody.JSON.createParser(fields.utf8)) {
+    Fields fields = new Fields(line);
+    try (JsonParser parser = JsonRequestBody.JSON.createParser(line)) {
       parser.nextToken();
-      if (parser.currentLocation().getByteOffset() < 0) {
-        // The parser has detected UTF-32, for which it gives no offsets.
-        throw new MalformedException(WRONG_ENCODING);
-      }
       JsonObjects.fields("the line", parser, name -> fields.read(name, parser));
-      requireEnd(fields.utf8, (int) parser.currentLocation().getByteOffset());
+      requireEnd(line, (int) parser.currentLocation().getByteOffset());
     } catch (JsonProcessingException e) {
       throw JsonErrors.of(e);
     } catch (IOException e) {

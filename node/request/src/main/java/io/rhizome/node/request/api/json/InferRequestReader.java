@@ -23,8 +23,10 @@ import io.rhizome.node.protocol.inference.ModelInferRequest.InferRequestedOutput
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
-import io.rhizome.text.TextEncoding;
+import io.rhizome.text.TextReader;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.Reader;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -58,6 +60,8 @@ public final class InferRequestReader {
 
   private static final int MAX_RANK = 64;
   private static final int NO_BINARY = -1;
+  private static final String NOT_AN_OBJECT =
+      "the request is neither a JSON object nor an image or recording; rhizome job submit also takes a table as FILE.csv, and texts as FILE.txt";
 
   private final byte[] utf8;
   private final int jsonBytes;
@@ -92,12 +96,37 @@ public final class InferRequestReader {
    */
   public static InferBody read(byte[] body, int jsonBytes, int maxBytes, InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
+    return of(body, jsonBytes, maxBytes, hold).read();
+  }
+
+  /** Tensors are found by their offsets, which the parser gives only for UTF-8. */
+  private static InferRequestReader of(
+      byte[] body, int jsonBytes, int maxBytes, InFlightBytes.Hold hold)
+      throws MalformedException, RefusedException {
     ByteBuffer binary = ByteBuffer.wrap(body, jsonBytes, body.length - jsonBytes);
-    if (TextEncoding.of(body).equals(StandardCharsets.UTF_8)) {
-      return new InferRequestReader(body, jsonBytes, binary, maxBytes, hold).read();
+    if (hasOffsets(body, jsonBytes)) {
+      return new InferRequestReader(body, jsonBytes, binary, maxBytes, hold);
     }
-    byte[] utf8 = JsonObjects.fromUtf16(body, jsonBytes, hold);
-    return new InferRequestReader(utf8, utf8.length, binary, maxBytes, hold).read();
+    // Decoding needs memory for the characters, too.
+    long most = 4L * jsonBytes;
+    RefusedException.reserveOrThrow(hold, most);
+    try {
+      byte[] utf8 =
+          TextReader.readAll(new ByteArrayInputStream(body, 0, jsonBytes))
+              .getBytes(StandardCharsets.UTF_8);
+      hold.shrink(most - utf8.length);
+      return new InferRequestReader(utf8, utf8.length, binary, maxBytes, hold);
+    } catch (IOException e) {
+      throw notJson(body, "the request's JSON " + e.getMessage());
+    }
+  }
+
+  private static boolean hasOffsets(byte[] body, int jsonBytes) {
+    try (JsonParser parser = JSON.createParser(body, 0, jsonBytes)) {
+      return !(parser.getInputSource() instanceof Reader);
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Parses a JSON-only request without memory accounting. */
@@ -112,8 +141,7 @@ public final class InferRequestReader {
       throw new MalformedException(
           "a body of %d bytes cannot have %d bytes of JSON".formatted(body.length, jsonBytes));
     }
-    ByteBuffer binary = ByteBuffer.wrap(body, jsonBytes, body.length - jsonBytes);
-    InferRequestReader reader = new InferRequestReader(body, jsonBytes, binary, maxBytes, hold);
+    InferRequestReader reader = of(body, jsonBytes, maxBytes, hold);
     reader.tensorField = "outputs";
     return reader.read();
   }
@@ -139,9 +167,8 @@ public final class InferRequestReader {
 
   private InferBody read() throws MalformedException, RefusedException {
     int binaryBytes = binary.remaining();
-    requireJson();
     try (JsonParser parser = JSON.createParser(utf8, 0, jsonBytes)) {
-      parser.nextToken();
+      enterObject(parser);
       JsonObjects.fields("the request's JSON", parser, name -> field(name, parser));
       if (parser.nextToken() != null) {
         throw new MalformedException(
@@ -163,22 +190,25 @@ public final class InferRequestReader {
     return new InferBody(request, new OutputForms(binaryByDefault, binaryOutputs), timeoutMicros);
   }
 
-  /** Rejects a body that is not a JSON object, naming its format if recognized. */
-  private void requireJson() throws MalformedException {
-    int at = TextEncoding.markBytes(utf8);
-    while (at < jsonBytes && Character.isWhitespace(utf8[at])) {
-      at++;
+  private void enterObject(JsonParser parser) throws IOException, MalformedException {
+    try {
+      if (parser.nextToken() == null) {
+        throw new MalformedException("the request is empty");
+      }
+    } catch (JsonProcessingException e) {
+      throw notJson(utf8, NOT_AN_OBJECT);
     }
-    if (at >= jsonBytes) {
-      throw new MalformedException("the request is empty");
+    if (!parser.isExpectedStartObjectToken()) {
+      throw notJson(utf8, NOT_AN_OBJECT);
     }
-    if (utf8[at] != '{') {
-      throw new MalformedException(
-          MediaFormat.of(ByteBuffer.wrap(utf8))
-              .map(format -> "the request is " + format.advice())
-              .orElse(
-                  "the request is neither a JSON object nor an image or recording; rhizome job submit also takes a table as FILE.csv, and texts as FILE.txt"));
-    }
+  }
+
+  /** Names the format of a body if that is known. */
+  private static MalformedException notJson(byte[] body, String otherwise) {
+    return new MalformedException(
+        MediaFormat.of(ByteBuffer.wrap(body))
+            .map(format -> "the request is " + format.advice())
+            .orElse(otherwise));
   }
 
   private void field(String name, JsonParser json)

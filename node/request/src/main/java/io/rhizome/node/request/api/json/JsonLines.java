@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
+import com.google.common.primitives.Bytes;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.RefusedException;
-import io.rhizome.text.TextEncoding;
+import io.rhizome.text.TextReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Splits streamed UTF-8 or UTF-16 text into lines, buffering at most one line. Not thread-safe.
+ * Splits streamed text into lines of UTF-8, buffering at most one line. Not thread-safe.
  *
  * @param <E> an additional exception that the consumer may throw
  */
@@ -19,28 +22,22 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   /** A buffer up to this size is reused for the next line. */
   private static final int KEPT_BYTES = 64 << 10;
 
+  /** The reader decodes at most this much at once. */
+  private static final int BLOCK_CHARACTERS = 8 << 10;
+
+  /** These hold a byte order mark and a character, so a read does not meet the end of the part. */
+  private static final int MIN_READ_BYTES = 7;
+
   private static final byte[] NOTHING = {};
 
   private final LineConsumer<E> line;
   private final SizeLimit limit;
   private final InFlightBytes.Hold hold;
 
-  /** The first bytes, until there are enough of them to tell the encoding. */
-  private byte[] head = NOTHING;
-
-  private boolean begun;
-
-  /** True for UTF-16, whose characters have two bytes. */
-  private boolean wide;
-
-  /** True if the higher byte of a character comes first. */
-  private boolean bigEndian;
-
-  /** The first byte of an incomplete UTF-16 code unit. */
-  private int half;
-
-  private boolean halfCame;
-
+  private final Received received = new Received();
+  private final TextReader text = new TextReader(received);
+  private final char[] block = new char[BLOCK_CHARACTERS];
+  private byte previous;
   private byte[] bytes = NOTHING;
   private int length;
   private int number = 1;
@@ -55,6 +52,29 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     void accept(int number, byte[] line) throws MalformedException, RefusedException, E;
   }
 
+  /** The bytes that have arrived, and are not yet decoded. */
+  private static final class Received extends ByteArrayInputStream {
+    Received() {
+      super(NOTHING);
+    }
+
+    void add(byte[] part) {
+      buf = Bytes.concat(readAllBytes(), part);
+      pos = 0;
+      count = buf.length;
+    }
+
+    int remaining() {
+      return count - pos;
+    }
+
+    /** Keeps the reader from reading ahead, so that it passes on all that it has taken. */
+    @Override
+    public synchronized int available() {
+      return 0;
+    }
+  }
+
   /** Creates a splitter for lines up to {@code limit}; {@code hold} accounts for the memory. */
   public JsonLines(LineConsumer<E> line, SizeLimit limit, InFlightBytes.Hold hold) {
     this.line = line;
@@ -64,50 +84,39 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   /** Consumes the next part of the text. */
   public void feed(byte[] part) throws MalformedException, RefusedException, E {
-    if (begun) {
-      split(part, 0);
-      return;
-    }
-    int before = head.length;
-    head = Arrays.copyOf(head, before + part.length);
-    System.arraycopy(part, 0, head, before, part.length);
-    if (head.length >= TextEncoding.MAX_MARK_BYTES) {
-      begin();
+    received.add(part);
+    while (received.remaining() >= MIN_READ_BYTES) {
+      decodeBlock();
     }
   }
 
-  private void begin() throws MalformedException, RefusedException, E {
-    byte[] first = head;
-    head = NOTHING;
-    begun = true;
-    wide = !TextEncoding.of(first).equals(StandardCharsets.UTF_8);
-    bigEndian = TextEncoding.of(first).equals(StandardCharsets.UTF_16BE);
-    split(first, TextEncoding.markBytes(first));
+  /** Returns false at the end of the text. */
+  private boolean decodeBlock() throws MalformedException, RefusedException, E {
+    int count;
+    try {
+      count = text.read(block);
+    } catch (IOException e) {
+      throw new MalformedException("line %d %s".formatted(text.line(), e.getMessage()), e);
+    }
+    if (count > 0) {
+      split(new String(block, 0, count).getBytes(StandardCharsets.UTF_8));
+    }
+    return count >= 0;
   }
 
-  private void split(byte[] part, int from) throws MalformedException, RefusedException, E {
-    int start = from;
-    for (int i = from; i < part.length; i++) {
-      if (endsLine(part[i])) {
-        keep(part, start, i);
-        length -= wide ? 1 : 0;
-        endLine();
+  private void split(byte[] part) throws MalformedException, RefusedException, E {
+    int start = 0;
+    for (int i = 0; i < part.length; i++) {
+      if (part[i] == '\n' || part[i] == '\r') {
+        if (part[i] == '\r' || previous != '\r') {
+          keep(part, start, i);
+          endLine();
+        }
         start = i + 1;
       }
+      previous = part[i];
     }
     keep(part, start, part.length);
-  }
-
-  private boolean endsLine(byte next) {
-    if (!wide) {
-      return next == '\n';
-    }
-    halfCame = !halfCame;
-    if (halfCame) {
-      half = next;
-      return false;
-    }
-    return bigEndian ? half == 0 && next == '\n' : half == '\n' && next == 0;
   }
 
   private void keep(byte[] part, int from, int to) throws RefusedException {
@@ -134,8 +143,9 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   /** Ends the text. The last line needs no terminator. */
   public void end() throws MalformedException, RefusedException, E {
-    if (!begun) {
-      begin();
+    boolean more = true;
+    while (more) {
+      more = decodeBlock();
     }
     endLine();
   }
@@ -165,7 +175,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   private boolean blank(byte[] line) {
     for (byte b : line) {
-      if (b != ' ' && b != '\t' && b != '\r' && !(wide && b == 0)) {
+      if (b != ' ' && b != '\t') {
         return false;
       }
     }

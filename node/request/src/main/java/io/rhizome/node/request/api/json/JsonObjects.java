@@ -3,17 +3,13 @@ package io.rhizome.node.request.api.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.text.Excerpt;
-import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedMap;
@@ -28,23 +24,6 @@ final class JsonObjects {
   private static final int MAX_DIGITS = 20;
 
   private JsonObjects() {}
-
-  /** Converts the first bytes of a body to UTF-8. {@code hold} accounts for the result. */
-  static byte[] fromUtf16(byte[] body, int jsonBytes, InFlightBytes.Hold hold)
-      throws MalformedException, RefusedException {
-    // Decoding needs memory for the characters, too.
-    long most = 4L * jsonBytes;
-    RefusedException.reserveOrThrow(hold, most);
-    byte[] utf8;
-    try {
-      utf8 = TextEncoding.decode(body, jsonBytes).getBytes(StandardCharsets.UTF_8);
-    } catch (CharacterCodingException e) {
-      throw new MalformedException(
-          "the request's JSON is not text in UTF-16, as it begins: save it in UTF-8", e);
-    }
-    hold.shrink(most - utf8.length);
-    return utf8;
-  }
 
   /** Reads a field's value and leaves the parser on the value's last token. */
   interface Field {

@@ -15,18 +15,20 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.table.CsvRecords;
 import io.rhizome.text.table.SavedNumbers;
+import io.rhizome.text.table.SavedTable;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +41,9 @@ public final class RecordLines {
   /** The memory of a record's tree, for each of its bytes. */
   private static final int PARSED_BYTES_PER_BYTE = 50;
 
-  private static final Pattern NUMBER =
-      Pattern.compile("[+-]?(\\d{1,99}\\.?|\\d{0,99}\\.\\d{1,99})([eE][+-]?\\d{1,3})?");
+  /** Reading a longer number would take quadratic time. */
+  private static final int MAX_NUMBER_CHARACTERS = 200;
+
   private static final ObjectMapper JSON =
       new ObjectMapper(InferRequestReader.JSON.copy())
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
@@ -51,11 +54,20 @@ public final class RecordLines {
   /** The fields that the model reads, by their loose names; true for a text. */
   private final Map<String, Boolean> isText = new HashMap<>();
 
-  private List<String> header = List.of();
+  /** The fields and {@code id}, by their folded names; empty if two differ only in case. */
+  private final Map<String, String> byFoldedName = new HashMap<>();
 
-  /** The lines of a row whose quoted cell has not ended. */
+  private SavedTable.@Nullable Header header;
+
+  /** The field of each column. */
+  private List<String> names = List.of();
+
+  private SavedNumbers numbers = new SavedNumbers("", ',');
+
+  /** The lines up to the header, or those of a row whose quoted cell has not ended. */
   private final StringBuilder open = new StringBuilder();
 
+  private int linesToHeader;
   private boolean quoted;
   private int lastLine;
 
@@ -73,6 +85,20 @@ public final class RecordLines {
     if (table != null) {
       table.columns().keySet().forEach(name -> isText.put(TableSchema.looseName(name), false));
     }
+    Stream.concat(
+            model.getInputsList().stream().map(ModelMetadataResponse.TensorMetadata::getName),
+            table == null ? Stream.empty() : table.columns().keySet().stream())
+        .forEach(name -> byFoldedName.merge(folded(name), name, (a, b) -> a.equals(b) ? a : ""));
+    byFoldedName.putIfAbsent("id", "id");
+  }
+
+  private static String folded(String name) {
+    return TableSchema.looseName(SavedTable.folded(name));
+  }
+
+  /** Returns the field that a column stands for. Case matters only if it must. */
+  private String fieldOf(String column) {
+    return isField(column) ? column : byFoldedName.getOrDefault(folded(column), "");
   }
 
   /** Returns whether a line is an object that has fields, but not {@code inputs}. */
@@ -106,56 +132,115 @@ public final class RecordLines {
     }
   }
 
-  /** Reads a line of CSV. Returns null for the header, and within a quoted cell. */
+  /** Reads a line of a table. Returns null up to the header, and within a quoted cell. */
   public @Nullable ModelInferRequest readCsv(int number, byte[] line, InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
     int breaks = quoted ? number - lastLine : 0;
     reserve((long) open.length() + breaks + line.length, hold);
     lastLine = number;
+    String text = new String(line, StandardCharsets.UTF_8);
+    open.append("\n".repeat(breaks)).append(text);
     try {
-      CharBuffer text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(line));
-      quoted ^= text.chars().filter(character -> character == '"').count() % 2 == 1;
-      open.append("\n".repeat(breaks)).append(text);
-      List<String> cells = quoted ? null : takeCells();
-      if (cells != null && header.isEmpty()) {
-        header = cells;
+      SavedTable.Header known = header;
+      if (known == null) {
+        findHeader();
         return null;
       }
-      return cells == null ? null : toRequest(toRecord(cells), hold);
+      boolean toggles = text.chars().filter(character -> character == '"').count() % 2 == 1;
+      List<String> cells = quoted && !toggles ? null : takeCells(known.separator(), toggles);
+      SavedTable.Row row = cells == null ? null : known.row("", number, cells);
+      return row == null ? null : toRequest(toRecord(row), hold);
     } catch (IOException | ConfigException e) {
-      throw new MalformedException(
-          "the row is not CSV of RFC 4180 in UTF-8; rhizome job submit reads other forms", e);
+      // The caller names the line.
+      throw new MalformedException(String.valueOf(e.getMessage()).replaceFirst("^:\\d+: ", ""), e);
     }
   }
 
-  private @Nullable List<String> takeCells() throws IOException {
-    try (CsvRecords row = new CsvRecords("row", new StringReader(open.toString()), ',')) {
+  private void findHeader() throws IOException, MalformedException {
+    SavedTable.Header found =
+        SavedTable.findHeader(open.append('\n').toString(), column -> isField(fieldOf(column)))
+            .orElse(null);
+    if (found == null) {
+      if (++linesToHeader == SavedTable.MAX_ROWS_TO_HEADER) {
+        throw missingHeader();
+      }
+      return;
+    }
+    Set<String> exact = new HashSet<>(found.cells());
+    names =
+        found.cells().stream()
+            .map(column -> exact.contains(fieldOf(column)) ? column : fieldOf(column))
+            .toList();
+    Set<String> seen = new HashSet<>();
+    for (String name : names) {
+      if (isField(name) && !seen.add(name)) {
+        throw new MalformedException(
+            "several columns are named %s; rename all but one".formatted(Excerpt.of(name)));
+      }
+    }
+    header = found;
+    numbers = new SavedNumbers("", found.separator());
+    open.setLength(0);
+  }
+
+  private boolean isField(String name) {
+    return isText.containsKey(TableSchema.looseName(name));
+  }
+
+  private List<String> someFields() {
+    return isText.keySet().stream().sorted().limit(12).toList();
+  }
+
+  private MalformedException missingHeader() {
+    return new MalformedException(
+        "the table has no header with the columns %s; put one above its rows"
+            .formatted(someFields()));
+  }
+
+  /**
+   * Returns the cells of the open row; null if it is empty or goes on in the next line.
+   *
+   * @param toggles whether the last line has an odd number of quotes
+   */
+  private @Nullable List<String> takeCells(char separator, boolean toggles)
+      throws IOException, MalformedException {
+    try (CsvRecords records = new CsvRecords("", new StringReader(open.toString()), separator)) {
+      List<String> cells = records.next();
+      if (records.next() != null) {
+        throw new MalformedException("the row has a stray quote; put its cell into quotes");
+      }
       open.setLength(0);
-      return row.next();
+      quoted = false;
+      return cells;
+    } catch (ConfigException e) {
+      if (quoted || !toggles) {
+        throw e;
+      }
+      quoted = true;
+      return null;
     }
   }
 
-  /** Fails if the table ends within a row. */
+  /** Fails if the table ends before its header, or within a row. */
   public void end() throws MalformedException {
+    if (header == null && linesToHeader > 0) {
+      throw missingHeader();
+    }
     if (quoted) {
       throw new MalformedException("the table ends within a quoted cell; close its quotes");
     }
   }
 
-  private JsonNode toRecord(List<String> cells) throws MalformedException {
-    if (cells.size() != header.size()) {
-      throw new MalformedException(
-          "the row has %d cells, but the header has %d; put a text with a comma into quotes"
-              .formatted(cells.size(), header.size()));
-    }
+  private JsonNode toRecord(SavedTable.Row row) {
     ObjectNode fields = JSON.createObjectNode();
-    for (int i = 0; i < cells.size(); i++) {
-      String name = header.get(i);
-      String cell = cells.get(i).strip();
+    for (int i = 0; i < names.size(); i++) {
+      String name = names.get(i);
+      String cell = row.cells().get(i);
       if (isText.getOrDefault(TableSchema.looseName(name), true)) {
-        fields.put(name, cells.get(i));
-      } else if (NUMBER.matcher(cell).matches()) {
-        fields.put(name, new BigDecimal(cell));
+        fields.put(name, cell);
+      } else if (cell.length() <= MAX_NUMBER_CHARACTERS && SavedNumbers.isNumber(cell)) {
+        numbers.observe(cell);
+        fields.put(name, new BigDecimal(numbers.toPlain(cell, row.line(), name)));
       } else if (cell.matches("(?i)true|false")) {
         fields.put(name, Boolean.parseBoolean(cell));
       } else {
@@ -180,12 +265,11 @@ public final class RecordLines {
     ObjectNode instance = body.putArray("instances").addObject();
     fields
         .propertyStream()
-        .filter(field -> isText.containsKey(TableSchema.looseName(field.getKey())))
+        .filter(field -> isField(field.getKey()))
         .forEach(field -> instance.set(field.getKey(), field.getValue()));
     if (instance.isEmpty()) {
       throw new MalformedException(
-          "inputs is missing, and so are the fields %s of a record"
-              .formatted(isText.keySet().stream().sorted().limit(12).toList()));
+          "inputs is missing, and so are the fields %s of a record".formatted(someFields()));
     }
     return InstancesReader.read(
             JSON.writeValueAsBytes(body), model, parameters, Integer.MAX_VALUE, hold)

@@ -8,7 +8,6 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.JobResult;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -71,13 +70,11 @@ class BatchLineTest {
   }
 
   @Test
-  void readsALineInAnyEncodingAndFieldOrder() throws Exception {
+  void readsALineWithAByteOrderMarkAndInAnyFieldOrder() throws Exception {
     for (byte[] saved :
         List.of(
             bytes("\ufeff" + LINE + " \r"),
-            bytes("{\"note\":{\"inputs\":1}," + LINE.substring(1)),
-            LINE.getBytes(StandardCharsets.UTF_16),
-            LINE.getBytes(StandardCharsets.UTF_16LE))) {
+            bytes("{\"note\":{\"inputs\":1}," + LINE.substring(1)))) {
       assertThat(BatchLine.is(saved)).isTrue();
       assertThat(BatchLine.read(saved).request()).isEqualTo(BatchLine.read(bytes(LINE)).request());
     }
@@ -131,16 +128,6 @@ class BatchLineTest {
       assertThatThrownBy(() -> BatchLine.read(bytes(bad[0])))
           .isInstanceOf(MalformedException.class)
           .hasMessageContaining(bad[1]);
-    }
-  }
-
-  @Test
-  void refusesOtherEncodingsThatTheJsonParserWouldDetect() {
-    for (String encoding : List.of("UTF-32LE", "UTF-32BE", "X-UTF-32LE-BOM", "X-UTF-32BE-BOM")) {
-      assertThatThrownBy(
-              () -> BatchLine.read(LINE.replace("é", "e").getBytes(Charset.forName(encoding))))
-          .isInstanceOf(MalformedException.class)
-          .hasMessageContaining("save it in UTF-8");
     }
   }
 }

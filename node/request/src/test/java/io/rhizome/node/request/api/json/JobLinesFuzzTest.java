@@ -36,7 +36,7 @@ class JobLinesFuzzTest {
             file.getBytes(UTF_8),
             ("\ufeff" + file).getBytes(UTF_8),
             file.getBytes(UTF_16),
-            file.getBytes(UTF_16LE));
+            ("\ufeff" + file).getBytes(UTF_16LE));
     Fuzzer.run(getClass(), JobLinesFuzzTest::fuzzerTestOneInput, 5_000, valid);
   }
 

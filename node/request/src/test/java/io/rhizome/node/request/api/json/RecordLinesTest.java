@@ -10,7 +10,10 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.store.TensorSpec;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,47 @@ class RecordLinesTest {
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .getLong())
         .isEqualTo((1L << 60) + 1);
+  }
+
+  /** Returns each item of a table as its note and its price. */
+  private static List<String> table(String text) throws Exception {
+    RecordLines records = new RecordLines(model("note:BYTES[-1,1]", "price:FP64[-1,1]"), Map.of());
+    List<String> items = new ArrayList<>();
+    int number = 0;
+    for (String line : text.lines().toList()) {
+      ModelInferRequest item = records.readCsv(++number, line.getBytes(UTF_8), CallMemory.hold());
+      if (item != null) {
+        ByteBuffer price = item.getRawInputContents(1).asReadOnlyByteBuffer();
+        items.add(
+            item.getRawInputContents(0).substring(Integer.BYTES).toStringUtf8()
+                + "="
+                + price.order(ByteOrder.LITTLE_ENDIAN).getDouble());
+      }
+    }
+    records.end();
+    return items;
+  }
+
+  @Test
+  void readsATableAsPeopleSaveIt() throws Exception {
+    for (String text :
+        List.of(
+            "note,price\n5\" disk,1.5\n3\" disk,1234.5",
+            "Prices, May;\n;\nNote;PRICE\n5\" disk;1,5\n;\nNote;PRICE\n3\" disk;1.234,5",
+            "sep=|\nnote|price\n\"5\"\" disk\"|1.5\n3\" disk|1,234.5")) {
+      assertThat(table(text)).as(text).containsExactly("5\" disk=1.5", "3\" disk=1234.5");
+    }
+  }
+
+  @Test
+  void refusesATableThatItCouldMisread() {
+    assertThatThrownBy(() -> table("note;price\na;1,234"))
+        .hasMessageStartingWith("price '1,234' may have decimals or thousands");
+    assertThatThrownBy(() -> table("note\tprice\na\t1.234\nb\t1,5"))
+        .hasMessageContaining("'1.234' above it is unclear");
+    assertThatThrownBy(() -> table("note,price\na,b,1")).hasMessageStartingWith("has 3 cells");
+    assertThatThrownBy(() -> table("a,1")).hasMessageContaining("columns [note, price]");
+    assertThatThrownBy(() -> table("note,price,price")).hasMessageContaining("rename all but one");
   }
 
   @Test

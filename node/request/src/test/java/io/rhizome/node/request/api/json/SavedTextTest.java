@@ -25,15 +25,42 @@ class SavedTextTest {
   private final InFlightBytes memory = new InFlightBytes(MAX_BYTES, System::nanoTime);
 
   @Test
-  void readsUtf8AndUtf16WithAndWithoutAByteOrderMark() throws Exception {
+  void readsUtf8AndUtf16WithAByteOrderMark() throws Exception {
     ModelInferRequest expected = read(REQUEST.getBytes(StandardCharsets.UTF_8));
     assertThat(expected.getRawInputContents(0).toStringUtf8()).endsWith("Größe 😀 Ċ");
     for (Charset charset : CHARSETS) {
-      for (String mark : List.of("", "\ufeff")) {
+      for (String mark : marks(charset)) {
         assertThat(read((mark + REQUEST + "\r\n").getBytes(charset)))
             .as("%s%s", mark, charset)
             .isEqualTo(expected);
       }
+    }
+  }
+
+  private static List<String> marks(Charset charset) {
+    return charset.equals(StandardCharsets.UTF_8) ? List.of("", "\ufeff") : List.of("\ufeff");
+  }
+
+  @Test
+  void refusesLinesThatAreNotTextAndNamesTheLine() {
+    assertThatThrownBy(() -> lines("{}\n\n\"é\"".getBytes(StandardCharsets.ISO_8859_1), 2))
+        .hasMessageStartingWith("line 3 is not text in UTF-8");
+    for (String charset : List.of("UTF-16LE", "UTF-16BE", "UTF-32LE", "X-UTF-32LE-BOM")) {
+      byte[] wide = "{}\n".getBytes(Charset.forName(charset));
+      assertThatThrownBy(() -> lines(wide, 2)).hasMessageContaining("save it as UTF-8");
+      assertThatThrownBy(() -> read(wide)).hasMessageContaining("save it as UTF-8");
+    }
+  }
+
+  @Test
+  void passesOnEachLineOfALargePartBeforeTheNextPart() throws Exception {
+    String line = "[\"Größe 😀\"]";
+    for (Charset charset : CHARSETS) {
+      List<String> found = new ArrayList<>();
+      try (JsonLines<RuntimeException> lines = splitter(found)) {
+        lines.feed(("\ufeff" + (line + "\n").repeat(5_000)).getBytes(charset));
+      }
+      assertThat(found).hasSize(5_000).allMatch(text -> text.endsWith(" " + line));
     }
   }
 
@@ -49,28 +76,31 @@ class SavedTextTest {
 
   @Test
   void splitsLinesInEveryEncodingAcrossChunkBoundaries() throws Exception {
-    String text = "{\"a\":\"Ċ\"}\r\n\r\n \t\n[ਊ]\n\n{}";
+    String text = "{\"a\":\"Ċ\"}\r\n\r\n \t\n[ਊ😀]\r\r{}";
     for (Charset charset : CHARSETS) {
-      for (String mark : List.of("", "\ufeff")) {
+      for (String mark : marks(charset)) {
         for (int partBytes = 1; partBytes <= 9; partBytes++) {
-          assertThat(lines((mark + text).getBytes(charset), charset, partBytes))
+          assertThat(lines((mark + text).getBytes(charset), partBytes))
               .as("%s%s in parts of %d", mark, charset, partBytes)
-              .containsExactly("1 {\"a\":\"Ċ\"}", "4 [ਊ]", "6 {}");
+              .containsExactly("1 {\"a\":\"Ċ\"}", "4 [ਊ😀]", "6 {}");
         }
       }
     }
-    assertThat(lines(new byte[0], StandardCharsets.UTF_8, 1)).isEmpty();
-    assertThat(lines(new byte[] {'7'}, StandardCharsets.UTF_8, 1)).containsExactly("1 7");
+    assertThat(lines(new byte[0], 1)).isEmpty();
+    assertThat(lines(new byte[] {'7'}, 1)).containsExactly("1 7");
     assertThat(memory.held()).isZero();
   }
 
-  private List<String> lines(byte[] text, Charset charset, int partBytes) throws Exception {
+  private JsonLines<RuntimeException> splitter(List<String> found) {
+    return new JsonLines<>(
+        (number, line) -> found.add(number + " " + new String(line, StandardCharsets.UTF_8)),
+        new SizeLimit(MAX_BYTES, "a test"),
+        memory.hold());
+  }
+
+  private List<String> lines(byte[] text, int partBytes) throws Exception {
     List<String> found = new ArrayList<>();
-    try (JsonLines<RuntimeException> lines =
-        new JsonLines<>(
-            (number, line) -> found.add(number + " " + new String(line, charset).strip()),
-            new SizeLimit(MAX_BYTES, "a test"),
-            memory.hold())) {
+    try (JsonLines<RuntimeException> lines = splitter(found)) {
       for (int from = 0; from < text.length; from += partBytes) {
         lines.feed(Arrays.copyOfRange(text, from, Math.min(text.length, from + partBytes)));
       }
