@@ -2,7 +2,6 @@
 package io.rhizome.it.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.Checkout;
@@ -16,7 +15,6 @@ import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,21 +62,12 @@ final class LastReleaseUpgradeIT {
         mesh.awaitMembers();
         mesh.pushBuiltIn(SHIP, "echo");
         Fleet fleet = new Fleet(mesh, LaterReleases.versionOf(mesh.node(OFFICE)));
-        mesh.operate(
-            SHIP,
-            "model",
-            "push",
-            SelfUpgradeIT.example(releases),
-            "--name=digits",
-            "--postprocess=softmax topk(1)");
-        fleet.failRequests();
         LaterReleases.Tree release = releases.next();
         fleet.upgrade(launcher, releases.pack(release, ".tar"), "--wave=ship", "--trial=1m");
 
         fleet.crashesTakeTheShipBackAndSpareTheOffice();
         fleet.aVoterOfTheLastReleaseTakesAnUndoForWhichAPausedNodeWaits();
         fleet.bothUpgrade(release.version());
-        fleet.aModelThatFailedBeforeDoesNotCount(release.version());
         fleet.bothGoBackWithWhatTheNewReleaseWrote();
       } catch (Exception | AssertionError e) {
         System.out.println(mesh.logTails());
@@ -255,24 +244,6 @@ final class LastReleaseUpgradeIT {
       assertThat(mesh.operate(OFFICE, "node", "restart", "--on", "site=ship").out())
           .contains("restarted");
       assertThat(List.of(versionOf(OFFICE), versionOf(SHIP))).containsOnly(version);
-    }
-
-    private void aModelThatFailedBeforeDoesNotCount(String version) throws Exception {
-      await(
-          () -> {
-            failRequests();
-            return Files.readString(mesh.node(SHIP).log())
-                .contains("failed before the upgrade too");
-          });
-      assertThat(versionOf(SHIP)).isEqualTo(version);
-    }
-
-    private void failRequests() {
-      RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(SHIP));
-      for (int i = 0; i < 10; i++) {
-        assertThatThrownBy(() -> rest.infer("digits", SelfUpgradeIT.overflowingRequest()))
-            .hasMessageContaining("answered 500");
-      }
     }
 
     private void bothGoBackWithWhatTheNewReleaseWrote() throws Exception {

@@ -278,7 +278,6 @@ public final class Node implements AutoCloseable {
     add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     cluster.certificates.watchClock(overview::disputedClockLead);
-    upgrade.useHistory(overview.reports());
     add(new DriftFeature(node, overview.reports()));
     OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
     add(new AdminFeature(node, placement, overview, ollama.models(), vectors));

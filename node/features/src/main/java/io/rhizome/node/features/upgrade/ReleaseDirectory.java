@@ -240,11 +240,6 @@ public final class ReleaseDirectory {
     return first(CURRENT);
   }
 
-  /** The time at which the release before wrote the record of the current one. */
-  long switchMillis() throws IOException {
-    return Files.getLastModifiedTime(path.resolve(CURRENT)).toMillis();
-  }
-
   /** True if the release before the current one is on the disk, and reads the node's data. */
   boolean canGoBack(Path installation) throws IOException {
     Optional<Path> home =

@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Finds failing requests for which a new release is to blame. Only failures within this node count:
@@ -21,15 +19,13 @@ final class RequestFailures {
   /** Stands for all requests, of which those count as failed that met a defect of the node. */
   private static final String NODE = "node";
 
-  static final int SAMPLE_REQUESTS = 10;
+  private static final int SAMPLE_REQUESTS = 10;
 
   /** Each check takes at most one sample, so a single burst is not enough. */
   private static final int BAD_SAMPLES = 3;
 
   private final Map<String, Count> sampled = new TreeMap<>();
   private final Map<String, Integer> badInARow = new TreeMap<>();
-  private final Map<String, CompletableFuture<Boolean>> lookups = new TreeMap<>();
-  private final Function<String, CompletableFuture<Boolean>> failedBefore;
 
   /** The requests since the start of the process. */
   record Count(long succeeded, long failed) {
@@ -37,11 +33,6 @@ final class RequestFailures {
     boolean isFailing() {
       return 99 * failed > succeeded;
     }
-  }
-
-  /** Creates a judge. {@code failedBefore} looks an id up if the release before was 0.5. */
-  RequestFailures(Function<String, CompletableFuture<Boolean>> failedBefore) {
-    this.failedBefore = failedBefore;
   }
 
   /** Returns the counts of the node, and of its models by their ids. */
@@ -83,13 +74,6 @@ final class RequestFailures {
             badInARow.put(id, failed > succeeded ? badInARow.getOrDefault(id, 0) + 1 : 0);
           }
         });
-    return badInARow.keySet().stream()
-        .filter(id -> badInARow.getOrDefault(id, 0) >= BAD_SAMPLES)
-        .anyMatch(id -> !before.build().isEmpty() || !mayHaveFailedBefore(id));
-  }
-
-  /** The verdict waits while the lookup runs. */
-  private boolean mayHaveFailedBefore(String id) {
-    return lookups.computeIfAbsent(id, failedBefore).getNow(true);
+    return badInARow.values().stream().anyMatch(bad -> bad >= BAD_SAMPLES);
   }
 }

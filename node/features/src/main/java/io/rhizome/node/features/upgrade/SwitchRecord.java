@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param models the ids of the models that it served
  * @param repeated true if the trial before ended for lack of peers or policy
  * @param build the {@link Program#buildIn build} of that installation; empty from release 0.5
- * @param failing what {@link RequestFailures} found failing already; empty from release 0.5
+ * @param failing what {@link RequestFailures} found failing already
  */
 record SwitchRecord(
     String release,

@@ -2,7 +2,6 @@
 package io.rhizome.node.features.upgrade;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.AskToStayRequest;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.RoundDriver;
@@ -14,7 +13,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.reports.MeshReports;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
@@ -25,7 +23,6 @@ import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -58,8 +55,7 @@ final class UpgradeDriver implements AutoCloseable {
   private final Turns turns;
   private final RoundDriver rounds;
   private final Switch.Parts parts;
-  private final RequestFailures requests = new RequestFailures(this::failedBefore);
-  private volatile @Nullable MeshReports history;
+  private final RequestFailures requests = new RequestFailures();
 
   private volatile StepBack stepBack = StepBack.FREE;
 
@@ -203,37 +199,6 @@ final class UpgradeDriver implements AutoCloseable {
           publish();
           wake();
         });
-  }
-
-  void useHistory(MeshReports reports) {
-    history = reports;
-  }
-
-  /** Looks up whether the requests that {@link RequestFailures} counts by an id failed already. */
-  private CompletableFuture<Boolean> failedBefore(String id) {
-    String model =
-        node.models().resident().stream()
-            .filter(held -> held.manifest().equals(id))
-            .map(Residency::model)
-            .findFirst()
-            .orElse("");
-    try {
-      return new EarlierFailures(
-              Objects.requireNonNull(history)::read, mesh.ownSite(), directory.switchMillis())
-          .include(model)
-          .thenApply(
-              failed -> {
-                if (failed) {
-                  log.info(
-                      "requests for {} failed before the upgrade too, so they do not count against this release",
-                      model.isEmpty() ? "this node" : model);
-                }
-                return failed;
-              });
-    } catch (IOException e) {
-      log.warn("cannot read the time of the upgrade: {}", e.getMessage());
-      return CompletableFuture.completedFuture(false);
-    }
   }
 
   List<Problem> problems() {
@@ -482,10 +447,7 @@ final class UpgradeDriver implements AutoCloseable {
     return true;
   }
 
-  /**
-   * Finds this node's stage in an undo. A node that is rid of the release is waiting, as one of 0.5
-   * is.
-   */
+  /** Finds this node's stage in an undo. A node that is rid of the release is waiting. */
   private void assessUndo(Attempt current, Program own, Digest release, Stage stored)
       throws IOException {
     if (!runs(ReleaseDirectory.nameOf(release))) {

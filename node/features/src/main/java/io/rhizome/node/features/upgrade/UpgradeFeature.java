@@ -7,7 +7,6 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.previous.StepBack;
-import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.scheduler.upgrade.Stage;
@@ -40,11 +39,6 @@ public final class UpgradeFeature implements Feature {
       throws IOException {
     this.node = node;
     driver = node.shutdown().add(new UpgradeDriver(node, program, serves, restart));
-  }
-
-  /** Sets the history of requests. Call it before the start. */
-  public void useHistory(MeshReports reports) {
-    driver.useHistory(reports);
   }
 
   /** Sets the work for which a step back waits. Call it before the start. */

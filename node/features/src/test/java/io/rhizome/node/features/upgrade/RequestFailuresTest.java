@@ -6,35 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.stats.RequestCounters;
-import io.rhizome.v1.ReportAnswer;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class RequestFailuresTest {
   private static final String ID = "ab".repeat(32);
 
   private final RequestCounters counters = new RequestCounters(() -> 0, () -> 0);
-  private CompletableFuture<ReportAnswer> ofSite = history();
-  private CompletableFuture<ReportAnswer> ofMesh = history();
-  private final RequestFailures failures =
-      new RequestFailures(
-          id ->
-              new EarlierFailures(query -> query.hasSite() ? ofSite : ofMesh, "s", 0).include("m"));
-
-  /** Returns minutes in which so many of ten requests failed, the oldest first. */
-  private static CompletableFuture<ReportAnswer> history(int... failed) {
-    ReportAnswer.Builder answer = ReportAnswer.newBuilder();
-    for (int bad : failed) {
-      answer
-          .addReportsBuilder()
-          .addModelsBuilder()
-          .setSucceeded(10 - bad)
-          .putFailed("model_failed", bad);
-    }
-    return CompletableFuture.completedFuture(answer.build());
-  }
+  private final RequestFailures failures = new RequestFailures();
 
   private SortedMap<String, RequestFailures.Count> count() {
     return RequestFailures.count(
@@ -86,32 +66,5 @@ final class RequestFailuresTest {
     assertThat(RequestFailures.failingAlready(count())).containsExactly(ID);
     assertThat(blames("models=" + ID + "\nfailing=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10))
         .isFalse();
-  }
-
-  @Test
-  void doesNotBlameItForAModelThatFailsInTheSitesHistory() {
-    ofSite = history(0, 10);
-    assertThat(blames("models=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10)).isFalse();
-  }
-
-  @Test
-  void doesNotBlameItForAModelThatFailedTheClientsOfOtherSites() {
-    ofMesh = history(10);
-    assertThat(blames("models=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10)).isFalse();
-  }
-
-  @Test
-  void blamesItForAModelThatHadRecoveredAtThisSite() {
-    ofSite = history(10, 0);
-    ofMesh = history(10);
-    assertThat(blames("models=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10)).isTrue();
-  }
-
-  @Test
-  void waitsForTheHistoryAndBlamesItIfThereIsNone() {
-    ofSite = new CompletableFuture<>();
-    assertThat(blames("models=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10)).isFalse();
-    ofSite.completeExceptionally(new IllegalArgumentException("unknown site"));
-    assertThat(blames("models=" + ID, ErrorCode.MODEL_FAILED, 10, 10, 10)).isTrue();
   }
 }

@@ -225,14 +225,6 @@ class PeerStreamTest {
   }
 
   @Test
-  void treatsAPeerWithoutTheStreamingServiceAsUnavailable() throws Exception {
-    call(ServerServiceDefinition.builder("none").build());
-
-    assertThat(result.errors.get(0).code()).isEqualTo(ErrorCode.UNAVAILABLE);
-    assertThat(result.errors.get(0).message()).contains("the peer's release");
-  }
-
-  @Test
   void reportsThatARequestMayHaveRunAfterALostConnection() throws Exception {
     call();
 
