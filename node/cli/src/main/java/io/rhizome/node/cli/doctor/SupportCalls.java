@@ -21,7 +21,6 @@ record SupportCalls(NodeClient client, Identity operator) {
 
   /** Passes each message to a reader, and returns false as soon as that does. */
   boolean readLog(ReadLogRequest request, Predicate<ReadLogResponse> reader) {
-
     for (Iterator<ReadLogResponse> all = stub().readLog(request); all.hasNext(); ) {
       if (!reader.test(all.next())) {
         return false;
@@ -31,7 +30,6 @@ record SupportCalls(NodeClient client, Identity operator) {
   }
 
   RunChecksResponse runChecks() {
-
     return stub().runChecks(RunChecksRequest.getDefaultInstance());
   }
 

@@ -89,7 +89,6 @@ public final class JobInputs {
         new RowInputs(
             rows.table(), undeclared ? RowInputs.declare(model, names, rows) : model, columns);
     if (names.isEmpty() && inputs.hasMatrix()) {
-
       warn.accept(
           "warning: the node names no columns for model '%s', so it gets those of %s in the file's order; for another order, pass --columns"
               .formatted(model.getName(), file.name()));

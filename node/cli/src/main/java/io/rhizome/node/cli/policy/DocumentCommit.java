@@ -68,7 +68,7 @@ public record DocumentCommit(CommandLine command, boolean json, boolean dryRun, 
     try {
       return OptionalLong.of(view.propose(set.records(), true));
     } catch (StatusRuntimeException | ConfigException | IllegalArgumentException e) {
-      warnings.add("the documents are in force, but not recorded for --prune:  " + ErrorText.of(e));
+      warnings.add("the documents are in force, but not recorded for --prune: " + ErrorText.of(e));
       return OptionalLong.empty();
     }
   }
