@@ -34,6 +34,10 @@ public final class Replacements implements Activity {
   private static final String PIPELINE = "via-replaced";
   private static final int LAST_VERSION = 3;
   private static final int CLIENTS = 3;
+
+  /** A holder must load all three shared versions well within the minute that a start may take. */
+  private static final int SERVICE_MILLIS = 50;
+
   private static final Duration REQUEST_PAUSE = Duration.ofSeconds(2);
   private static final Duration OPERATOR_PAUSE = Duration.ofSeconds(30);
 
@@ -79,7 +83,7 @@ public final class Replacements implements Activity {
     linear.onPushBegun(next);
     shared.onPushBegun(next);
     return model(next).push(stage, via, "--model-version=" + next).succeeded()
-        && SharedModel.push(stage, SHARED, next).succeeded();
+        && SharedModel.push(stage, SHARED, next, SERVICE_MILLIS).succeeded();
   }
 
   @Override
@@ -156,6 +160,9 @@ public final class Replacements implements Activity {
     }
     if (name.equals(SHARED)) {
       shared.judge(request, asked, request.version(), request.hasItsRows());
+      if (request.holder().contains(",")) {
+        world.reached("several holders share a request for a replaced model");
+      }
       return request.version();
     }
     int named = name.equals(PIPELINE) ? versionInPipeline(request) : request.version();

@@ -26,11 +26,14 @@ public final class SharedModel {
 
   /** Pins the model at the holders of {@link PlainModel}. */
   public static void provide(Stage stage) {
-    push(stage, NAME, 1).orThrow();
+    push(stage, NAME, 1, 150).orThrow();
   }
 
-  /** Pushes a version to those holders, under a name that begins with {@value #NAME}. */
-  public static Program push(Stage stage, String name, int version) {
+  /**
+   * Pushes a version to those holders, under a name that begins with {@value #NAME}. Its self-test
+   * takes 75 times its service time at each load, and a node's start waits for all of its copies.
+   */
+  public static Program push(Stage stage, String name, int version, int serviceMillis) {
     List<MeshNode> holders = PlainModel.holders(stage);
     return stage
         .mesh()
@@ -41,7 +44,7 @@ public final class SharedModel {
             "--engine=timer",
             "--name=" + name,
             "--model-version=" + version,
-            "--param=service_millis=150",
+            "--param=service_millis=" + serviceMillis,
             "--param=echo=true",
             "--input=x:FP32[-1,1,1,1]",
             "--output=y:FP32[-1,1,1,1]",
