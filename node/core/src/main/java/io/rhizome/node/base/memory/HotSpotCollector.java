@@ -6,6 +6,7 @@ import com.sun.management.VMOption;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,15 +15,28 @@ final class HotSpotCollector implements HeapSizing.Collector {
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
+  /** The time for which an ignored request for a collection is repeated. */
+  private static final long RETRY_NANOS = 500_000_000L;
+
   private final List<GarbageCollectorMXBean> generations =
       ManagementFactory.getGarbageCollectorMXBeans();
-  private final @Nullable HotSpotDiagnosticMXBean flags;
 
-  HotSpotCollector() {
-    this(() -> ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class));
+  /** The counter of full collections; null unless the collector is the launcher's. */
+  private final @Nullable GarbageCollectorMXBean serialFull =
+      generations.stream()
+          .filter(generation -> generation.getName().equals("MarkSweepCompact"))
+          .findAny()
+          .orElse(null);
+
+  private final @Nullable HotSpotDiagnosticMXBean flags;
+  private final LongSupplier clock;
+
+  HotSpotCollector(LongSupplier clock) {
+    this(clock, () -> ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class));
   }
 
-  HotSpotCollector(Supplier<@Nullable HotSpotDiagnosticMXBean> lookup) {
+  HotSpotCollector(LongSupplier clock, Supplier<@Nullable HotSpotDiagnosticMXBean> lookup) {
+    this.clock = clock;
     flags = adjustableFlags(lookup);
   }
 
@@ -54,9 +68,22 @@ final class HotSpotCollector implements HeapSizing.Collector {
     }
   }
 
+  /**
+   * Java 17 ignores the request while another thread is inside zlib or the JPEG decoder
+   * (JDK-8057586). Garbage would then count as memory in use, so the request is repeated.
+   */
   @Override
+  @SuppressWarnings("ThreadPriorityCheck") // A sleep would miss the moment between two calls.
   public void collect() {
+    long before = serialFull == null ? 0 : serialFull.getCollectionCount();
+    long beganNanos = clock.getAsLong();
     System.gc();
+    while (serialFull != null
+        && serialFull.getCollectionCount() == before
+        && clock.getAsLong() - beganNanos < RETRY_NANOS) {
+      Thread.yield();
+      System.gc();
+    }
   }
 
   /** The number of collections since the JVM started. */

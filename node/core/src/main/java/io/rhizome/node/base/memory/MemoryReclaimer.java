@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
 public final class MemoryReclaimer {
   private static final Logger log = LoggerFactory.getLogger(MemoryReclaimer.class);
 
-  private final HotSpotCollector collector = new HotSpotCollector();
-  private final HeapSizing heap = new HeapSizing(collector, Runtime.getRuntime().maxMemory());
+  private final HotSpotCollector collector;
+  private final HeapSizing heap;
   private final ProcessGauge gauge;
   private final QuietPeriods quiet = new QuietPeriods();
   private final IntSupplier activeRequests;
   private final LongSupplier endedRequests;
-  private long collections = collector.collections();
+  private long collections;
   private long seconds;
 
   private MemoryReclaimer(
@@ -37,6 +37,9 @@ public final class MemoryReclaimer {
       LongSupplier endedRequests) {
     this.activeRequests = activeRequests;
     this.endedRequests = endedRequests;
+    this.collector = new HotSpotCollector(runtime::nanos);
+    this.heap = new HeapSizing(collector, Runtime.getRuntime().maxMemory());
+    this.collections = collector.collections();
     this.gauge =
         new ProcessGauge(
             collector,
