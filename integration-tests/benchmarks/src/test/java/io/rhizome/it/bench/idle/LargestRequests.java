@@ -31,8 +31,6 @@ final class LargestRequests {
   private static final int MAX_TEXTS = 16_384;
   private static final int MAX_IMAGES = 256;
 
-  private final HttpClient client =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final String base;
 
   /** A named request. */
@@ -50,8 +48,11 @@ final class LargestRequests {
     this.base = "http://127.0.0.1:" + httpPort;
   }
 
+  /** Java 17's client can lose a quick answer on a connection that it uses again (JDK-8338569). */
   CompletableFuture<Outcome> send(Kind kind) {
-    return client
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .build()
         .sendAsync(
             kind.request(),
             head ->
