@@ -18,7 +18,6 @@ import java.util.List;
 final class EnrollmentScenario implements Scenario {
   private static final List<Integer> FIRST_NODES = List.of(1, 2, 3);
   private static final List<String> FIRST_NAMES = List.of("node-1", "node-2", "node-3");
-  private static final String NEW_KEY = "gossip is sealed with another mesh key";
 
   @Override
   public void play(World world) throws Exception {
@@ -57,14 +56,17 @@ final class EnrollmentScenario implements Scenario {
     mesh.operate(i, "node", "health");
     infer(mesh, digits, i).orThrow();
     mesh.operate(2, "node", "revoke", mesh.node(i).name(), "--reason", "stolen");
+    // The command's last commit is the new mesh key.
+    long withNewKey = policyVersion(mesh, 2);
 
     mesh.eventually(() -> ScriptedMesh.assertFailed(infer(mesh, digits, i)));
     for (int asked : FIRST_NODES) {
       mesh.eventually(() -> assertThat(usable(mesh, asked)).hasSameElementsAs(FIRST_NAMES));
       awaitServed(mesh, digits, asked);
-      mesh.eventually(() -> assertThat(mesh.log(asked)).anyMatch(line -> line.contains(NEW_KEY)));
+      mesh.eventually(
+          () -> assertThat(policyVersion(mesh, asked)).isGreaterThanOrEqualTo(withNewKey));
     }
-    assertThat(mesh.log(i)).noneMatch(line -> line.contains(NEW_KEY));
+    assertThat(policyVersion(mesh, i)).isLessThan(withNewKey);
     mesh.eventually(() -> assertWarnsOfRevocation(mesh, i));
     ScriptedMesh.assertFailed(mesh.tryToOperate(i, "node", "health"));
   }
@@ -88,6 +90,10 @@ final class EnrollmentScenario implements Scenario {
     mesh.restart(3);
     mesh.eventually(() -> assertThat(usable(mesh, 2)).contains("node-3"));
     awaitServed(mesh, digits, 3);
+  }
+
+  private static long policyVersion(ScriptedMesh mesh, int i) {
+    return mesh.admin(i, "policy/status").get("version").asLong();
   }
 
   private static void assertWarnsOfRevocation(ScriptedMesh mesh, int i) throws IOException {
