@@ -8,10 +8,12 @@ import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Decision;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.storm.activities.dishonest.Thief;
@@ -22,7 +24,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -33,7 +34,6 @@ final class OlderMeshScenario implements Scenario {
   private static final int LEADER = 1;
   private static final int OTHER = 2;
   private static final int STALE = 3;
-  private static final int FORGERIES = 6;
   private static final String PROTECT = "rhizome policy protect";
   private static final String FINISH = "rhizome upgrade finish";
 
@@ -59,6 +59,7 @@ final class OlderMeshScenario implements Scenario {
     Identity founder = Identity.load(home.resolve("identity/node.key"));
     Proposal founding =
         Founding.of(Roster.load(file), MeshKey.load(home.resolve("mesh.key")))
+            .with(List.of(Change.put(new ResourceKey("Tenant", "default"), "{}", Change.ABSENT)))
             .proposal(founder, 0, mesh.world().random("founding"));
     PolicyMachine machine = new PolicyMachine(PolicyImage.EMPTY);
     machine.replay(((Decision.Commit) machine.decide(founding, 0)).record());
@@ -83,12 +84,12 @@ final class OlderMeshScenario implements Scenario {
   /** The thief's means work here, so their failure in {@link DishonestMemberScenario} counts. */
   private static void protectAfterATheft(ScriptedMesh mesh, Thief thief) throws Exception {
     thief.tamperWith(mesh.node(LEADER));
-    for (int i = 0; i < FORGERIES; i++) {
-      thief.propose(mesh.node(LEADER));
-      mesh.world().pass(Duration.ofMillis(300));
-    }
+    mesh.eventually(
+        () -> {
+          thief.propose(mesh.node(LEADER));
+          assertThat(thief.hasKeyAt(mesh.node(OTHER))).isTrue();
+        });
     thief.restore(mesh.node(LEADER));
-    mesh.eventually(() -> assertThat(thief.hasKeyAt(mesh.node(OTHER))).isTrue());
     assertThat(thief.isOperatorAt(mesh.node(OTHER))).isTrue();
 
     Program review = mesh.tryToOperate(OTHER, "policy", "protect");

@@ -55,6 +55,9 @@ public enum ProblemKind {
   UPGRADE_BLOCKED(
       Severity.WARNING,
       "a node cannot get the new release, or the upgrade has long waited for a node"),
+  UPGRADE_UNFINISHED(
+      Severity.INFO,
+      "every node has left release 0.6, and the upgrade is not [finished](upgrading.md#finish-the-upgrade)"),
 
   CERTIFICATE_EXPIRY(
       Severity.WARNING,
@@ -110,7 +113,7 @@ public enum ProblemKind {
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),
   POLICY_UNPROTECTED(
       Severity.WARNING,
-      "all members could verify policy, but the mesh is not [protected](protection.md) yet"),
+      "an earlier release left the mesh [unprotected](protection.md#protect-an-older-mesh), so it refuses most changes of policy"),
   REVOCATION_UNCOMMITTED(
       Severity.WARNING,
       "for a minute with the voters in reach, a node has obeyed a [revocation](revocations.md#if-policy-lacks-a-revocation) that they cannot commit by themselves"),

@@ -22,11 +22,6 @@ public interface EnrolledMembers {
   /** Returns a node's name; empty if it is not admitted. */
   Optional<String> name(NodeId node);
 
-  /** Returns whether the mesh is protected. */
-  default boolean isProtected() {
-    return false;
-  }
-
   /** Returns a node's public key; empty if it is not admitted. */
   Optional<PublicKey> publicKey(NodeId node);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -50,6 +52,15 @@ final class FinishCheck {
         : Optional.of(
             "release 0.6 may still be on %s, which this node cannot reach; start and upgrade each such node, or run `rhizome node retire %s`"
                 .formatted(names(behind), behind.get(0).name()));
+  }
+
+  /** Tells the operator that the step is due. */
+  static Problem due() {
+    return ProblemKind.UPGRADE_UNFINISHED.of(
+        Problem.MESH,
+        "",
+        "every node has left release 0.6, but the mesh still writes its formats, so that it can go back",
+        "once you no longer need the way back, run `rhizome upgrade finish`");
   }
 
   private static String names(List<KnownMember> members) {

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +69,9 @@ final class UpgradeDriver implements AutoCloseable {
 
   /** False if gossip has no room for the label. The node could then not tell of a failure. */
   private boolean labelFits = true;
+
+  /** The release to which this process has raised the {@link DataStamp}; else empty. */
+  private String stamped = "";
 
   /** True once the loader knows that this start has come to serve. */
   private boolean startNoted;
@@ -201,8 +205,15 @@ final class UpgradeDriver implements AutoCloseable {
         });
   }
 
+  /** Only the leader says that the upgrade can be finished, so that the mesh hears it once. */
   List<Problem> problems() {
-    return problems;
+    boolean finishIsDue =
+        isUnfinished()
+            && node.policy().status().role() == PolicyStatus.Role.LEADER
+            && findObstacleToFinish().isEmpty();
+    return finishIsDue
+        ? Stream.concat(problems.stream(), Stream.of(FinishCheck.due())).toList()
+        : problems;
   }
 
   private boolean isUnfinished() {
@@ -300,6 +311,7 @@ final class UpgradeDriver implements AutoCloseable {
         return;
       }
       judgeTrial(now);
+      raiseStamp();
       if (judgeProbation(now)) {
         started = false;
         parts.restart().accept(Program.START_AGAIN);
@@ -323,6 +335,16 @@ final class UpgradeDriver implements AutoCloseable {
         current != null
             && (current.label().progress().halted()
                 || (current.isRunning() && current.label().stage() == Stage.WAITING));
+  }
+
+  /** A release on trial raises nothing, because the loader must be able to go back. */
+  private void raiseStamp() {
+    String oldest =
+        node.enrolled().isUpgradeFinished() ? DataStamp.THIS_RELEASE : DataStamp.LAST_RELEASE;
+    if (trial == null && !oldest.equals(stamped)) {
+      new DataStamp(node.state()).raise(oldest);
+      stamped = oldest;
+    }
   }
 
   /** Tells the loader once that this start serves. Returns true if the node must start again. */

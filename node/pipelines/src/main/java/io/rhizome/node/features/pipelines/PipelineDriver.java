@@ -323,8 +323,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
 
   private void onMoving(NodeId from, String name) {
     LocalPipeline pipeline = pipelines.get(name);
-    if (pipeline != null
-        && sites.objectionToResults(pipeline.spec, from, node.enrolled()).isEmpty()) {
+    if (pipeline != null && sites.objectionToResults(pipeline.spec, from).isEmpty()) {
       pipeline.tellOwner(former -> former.onAnnouncement(node.runtime().nanos(), from));
     }
   }

@@ -4,9 +4,7 @@ package io.rhizome.node.features.pipelines;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.request.ingress.Sender;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.node.request.serving.names.ModelNames;
@@ -56,17 +54,13 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
 
   /**
    * Returns why a node may not hand over a pipeline's results. Any site may run a pipeline without
-   * a source. In a mesh that is not protected, a node with all rights may also bring results from
-   * the site that the pipeline had before.
+   * a source.
    */
-  Optional<String> objectionToResults(PipelineSpec spec, NodeId sender, EnrolledMembers enrolled) {
-    boolean anySite =
-        spec.source() == null
-            || (!enrolled.isProtected() && enrolled.rights(sender).equals(NodeRights.ALL));
+  Optional<String> objectionToResults(PipelineSpec spec, NodeId sender) {
     return objectionToRights(spec, sender)
         .or(
             () ->
-                anySite || mayHaveRun(spec, sender)
+                spec.source() == null || mayHaveRun(spec, sender)
                     ? Optional.empty()
                     : Optional.of("outside the pipeline's site"));
   }

@@ -323,7 +323,7 @@ final class QueueHandover {
       throw refusal("it may not run the pipeline");
     }
     views.requireAllowedAt(pipeline.spec, node.id());
-    Optional<String> objection = sites.objectionToResults(pipeline.spec, sender, node.enrolled());
+    Optional<String> objection = sites.objectionToResults(pipeline.spec, sender);
     if (objection.isPresent()) {
       throw refusal("it takes no results from " + objection.get());
     }

@@ -90,8 +90,7 @@ final class PipelineSitesTest {
       assertThat(sites.candidates(spec()).contains(ship)).isEqualTo(model.equals("m"));
       assertThat(sites.mayClaim(spec(), ship)).isEqualTo(model.equals("m"));
       assertThat(sites.mayHaveRun(spec(), ship)).isEqualTo(model.equals("m"));
-      assertThat(sites.objectionToResults(spec(), ship, enrollments).isEmpty())
-          .isEqualTo(model.equals("m"));
+      assertThat(sites.objectionToResults(spec(), ship).isEmpty()).isEqualTo(model.equals("m"));
     }
   }
 
@@ -102,16 +101,8 @@ final class PipelineSitesTest {
   }
 
   @Test
-  void aLimitedNodeOfAnotherSiteHandsOverNoResults(@TempDir Path dir) throws IOException {
-    Identity key = Identity.loadOrCreate(dir.resolve("ship.key"));
-    NodeId ship = add(key.nodeId(), "b", Member.Status.ALIVE);
-    assertThat(sites.objectionToResults(spec(), ship, enrollments)).isEmpty();
-
-    Roster.Entry entry =
-        Roster.Entry.of("ship", key, new TreeMap<>())
-            .withRights(NodeRights.ALL.withVote(NodeRights.Vote.NO));
-    enrollments = EnrollmentFixtures.of(new Roster(List.of(entry), List.of()));
-    assertThat(sites.objectionToResults(spec(), ship, enrollments))
+  void aNodeOfAnotherSiteHandsOverNoResults() throws IOException {
+    assertThat(sites.objectionToResults(spec(), add("b", Member.Status.ALIVE)))
         .contains("outside the pipeline's site");
   }
 }

@@ -222,6 +222,7 @@ public final class JoinClient {
                       .setStatement(ByteString.copyFrom(statement))
                       .setSignature(ByteString.copyFrom(key.sign(statement)))
                       .setTokenId(key.id())
+                      .setReadsFinalFormats(true)
                       .build());
       requireSigned(response);
       return new Joined(addresses.get(winner), response);

@@ -212,8 +212,7 @@ public final class Enrollments implements EnrolledMembers {
     return founding().map(FoundingBody::mesh);
   }
 
-  /** Returns whether every node of the mesh verifies policy, or is too old to vote. */
-  @Override
+  /** Returns whether every node of the mesh verifies policy. */
   public boolean isProtected() {
     return policy.isProtected();
   }

@@ -89,6 +89,11 @@ public final class JoinHandler {
     if (!status.isOk()) {
       return CompletableFuture.failedFuture(status.asRuntimeException());
     }
+    if (!request.getReadsFinalFormats() && store.snapshot().isUpgradeFinished()) {
+      return refused(
+          MeshRules.denied(
+              "this mesh needs release 0.7 or newer; install that on this machine, and join again with the same token"));
+    }
     if (isAdmitted(store.snapshot(), joiner)) {
       return admit(joiner, statement, request);
     }

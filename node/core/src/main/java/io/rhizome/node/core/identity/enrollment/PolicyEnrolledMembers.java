@@ -137,11 +137,6 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   }
 
   @Override
-  public boolean isProtected() {
-    return current.isProtected();
-  }
-
-  @Override
   public Optional<PublicKey> publicKey(NodeId node) {
     return current.publicKey(node);
   }

@@ -152,6 +152,7 @@ final class FoundedMesh {
         .setStatement(ByteString.copyFrom(statement))
         .setSignature(ByteString.copyFrom(token.sign(statement)))
         .setTokenId(token.id())
+        .setReadsFinalFormats(true)
         .build();
   }
 

@@ -49,6 +49,18 @@ final class JoinHandlerTest {
   }
 
   @Test
+  void theLastReleaseCannotJoinANewMeshAndKeepsItsToken() {
+    TokenKey token = mesh.token(1);
+    var request =
+        mesh.request(token, joiner, "node-3", FoundedMesh.labels(), mesh.joinHandler.challenge());
+
+    assertThatThrownBy(
+            () -> mesh.join(joiner, request.toBuilder().clearReadsFinalFormats().build()))
+        .hasMessageContaining("needs release 0.7 or newer");
+    mesh.join(token, joiner, "node-3");
+  }
+
+  @Test
   void aRetriedJoinSucceedsWithoutConsumingAnotherUse() {
     TokenKey token = mesh.token(2);
     mesh.join(token, joiner, "node-3");
