@@ -199,7 +199,7 @@ final class MigrationsTest {
 
   @Test
   void aDamagedDigitInTheStampShutsOutNoNode() throws IOException {
-    DataStamp.markNewMesh(directories);
+    DataStamp.shutOutLastRelease(directories);
     write(directories, "oldest-reader", "4.7.0\n");
 
     DataStamp.inspect(directories).requireReadableBy("0.7.0");

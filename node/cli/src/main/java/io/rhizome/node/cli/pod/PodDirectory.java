@@ -76,7 +76,7 @@ record PodDirectory(Path path) {
   /** Writes the files with which the node founds a mesh of one, under a new mesh key. */
   void writeFounding(String name, SortedMap<String, String> labels, Identity operator)
       throws IOException {
-    DataStamp.markNewMesh(path);
+    DataStamp.shutOutLastRelease(path);
     MeshKey.create(path.resolve(MESH_KEY));
     Files.writeString(path.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
     new Roster(

@@ -20,6 +20,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.features.pairing.PairingCode;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
+import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
@@ -41,6 +42,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -59,8 +61,8 @@ import picocli.CommandLine.Spec;
     })
 public final class JoinCommand implements Callable<Integer> {
   /** The entries that an interrupted join leaves, and the one that a new file system has. */
-  private static final List<String> HARMLESS_ENTRIES =
-      List.of("identity", "policy", "." + NodeConfig.FILE + ".tmp", "lost+found");
+  private static final Pattern HARMLESS_ENTRIES =
+      Pattern.compile("identity|policy|[.]*oldest-reader.*|[.]rhizome[.]yaml[.]tmp|lost[+]found");
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -384,7 +386,8 @@ public final class JoinCommand implements Callable<Integer> {
 
     if (Files.isDirectory(dir)) {
       try (var entries = Files.list(dir)) {
-        if (entries.anyMatch(entry -> !HARMLESS_ENTRIES.contains(entry.getFileName().toString()))) {
+        if (entries.anyMatch(
+            entry -> !HARMLESS_ENTRIES.matcher(entry.getFileName().toString()).matches())) {
           throw new ConfigException(dir + " is not empty; give the node a directory of its own");
         }
       }
@@ -417,6 +420,9 @@ public final class JoinCommand implements Callable<Integer> {
     if (!enrollments.isNode(identity.nodeId())) {
       throw new IOException(
           "the mesh accepted the join but does not list this node as enrolled; try again");
+    }
+    if (enrollments.isUpgradeFinished()) {
+      DataStamp.shutOutLastRelease(dir);
     }
     StateDirectory policy = StateDirectory.open(dir).in("policy");
     new EnrollmentFile(policy).save(enrollments);

@@ -188,7 +188,7 @@ public final class NewMeshFiles {
       Path home = dir.resolve(nodeName(i));
       Identity identity = Identity.loadOrCreate(home.resolve("identity").resolve("node.key"));
       enrolled.add(Roster.Entry.of(names.apply(i), identity, labels(i)));
-      DataStamp.markNewMesh(home);
+      DataStamp.shutOutLastRelease(home);
       DurableFiles.replacePrivate(home.resolve(NodeConfig.FILE), yaml(i));
     }
     if (onSeparateHosts()) {

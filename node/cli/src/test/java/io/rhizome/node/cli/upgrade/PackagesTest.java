@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
+import io.rhizome.node.features.upgrade.DataStamp;
 import io.rhizome.store.release.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -110,7 +111,10 @@ final class PackagesTest {
 
   @Test
   void thePackageNamesTheOldestReleaseThatItReplaces() throws IOException {
-    assertThat(read(archive(X86)).get(0).isTooNewFor("0.4.0")).isTrue();
+    Release release = read(archive(X86)).get(0);
+
+    assertThat(release.isTooNewFor("0.5.9")).isTrue();
+    assertThat(release.isTooNewFor(DataStamp.LAST_RELEASE)).isFalse();
   }
 
   @Test

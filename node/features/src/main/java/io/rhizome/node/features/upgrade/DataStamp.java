@@ -34,8 +34,8 @@ public record DataStamp(StateDirectory directory) {
     return new DataStamp(StateDirectory.inspect(data, Seal.PLAIN));
   }
 
-  /** Stamps the directory of a node that founds a new mesh. */
-  public static void markNewMesh(Path data) {
+  /** Stamps a new directory in a mesh that cannot go back. */
+  public static void shutOutLastRelease(Path data) {
     new DataStamp(StateDirectory.open(data)).raise(THIS_RELEASE);
   }
 
