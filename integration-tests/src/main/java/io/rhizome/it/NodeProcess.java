@@ -99,24 +99,9 @@ public final class NodeProcess {
     environment.put(variable, value);
   }
 
-  /**
-   * Sets the launcher for subsequent starts, to run another release. Leaves the settings as an
-   * earlier release writes them, because that refuses the newer keys.
-   */
+  /** Sets the launcher for subsequent starts, to run another release. */
   public void useLauncher(Path launcher) {
     this.launcher = launcher;
-    Path settings = directory.resolve("rhizome.yaml");
-    try {
-      if (Files.exists(settings)) {
-        Files.writeString(
-            settings,
-            Files.readString(settings)
-                .replace("  proxiedClients: keys\n", "")
-                .replace("\nupgrades: {allow: true}\n", "\n"));
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /**

@@ -9,26 +9,24 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The program of an earlier release, as {@code integration-tests/src/test/released} keeps it.
+ * The program of the last release, as {@code integration-tests/src/test/released} keeps it.
  *
  * @param checkout the present build
- * @param commit names the release, and its folder
  */
-public record ReleasedDistribution(Checkout checkout, String commit) {
-  /** The last release, 0.6. Benchmarks compare the build with it, and real storms run it. */
+public record ReleasedDistribution(Checkout checkout) {
+  /** The commit of release 0.6. Benchmarks compare the build with it, and real storms run it. */
   public static final String LAST = "3c4a2c8";
-
-  /**
-   * Release 0.3, after which all published results were measured. Each of them names it, so
-   * changing it outdates them all.
-   */
-  public static final String BASELINE = "bc837b1";
 
   private static final Duration FETCH_LIMIT = Duration.ofMinutes(2);
 
-  /** Returns a file of the release's folder. */
+  /** Returns the folder of any earlier release. */
+  public static Path folderOf(Checkout checkout, String commit) {
+    return checkout.root().resolve("integration-tests/src/test/released/" + commit);
+  }
+
+  /** Returns a file of the last release's folder. */
   public Path file(String name) {
-    return checkout.root().resolve("integration-tests/src/test/released/" + commit + "/" + name);
+    return folderOf(checkout, LAST).resolve(name);
   }
 
   /** Puts the distribution into a new directory, and returns its launcher. */

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,10 +49,39 @@ public final class WanMesh extends RealMesh {
   /** Creates a mesh on a bed of its own, which closes with it. Does not start it. */
   public static WanMesh create(Checkout checkout, Layout layout)
       throws IOException, InterruptedException {
+    return create(checkout, layout, WanMesh::runInBuild);
+  }
+
+  /**
+   * Creates a mesh that another release founds, so that its nodes can run in it. The nodes run the
+   * build, until they are given that launcher.
+   */
+  public static WanMesh createWith(Checkout checkout, Path launcher, Layout layout)
+      throws IOException, InterruptedException {
+    return create(
+        checkout,
+        layout,
+        arguments ->
+            Command.run(
+                checkout.root(),
+                COMMAND_LIMIT,
+                Stream.concat(Stream.of(launcher.toString()), arguments.stream()).toList()));
+  }
+
+  private interface CommandLine {
+    Command run(List<String> arguments) throws IOException, InterruptedException;
+  }
+
+  private static Command runInBuild(List<String> arguments) throws InterruptedException {
+    return InProcessCli.get().run(COMMAND_LIMIT, arguments);
+  }
+
+  private static WanMesh create(Checkout checkout, Layout layout, CommandLine commandLine)
+      throws IOException, InterruptedException {
     WanBed bed = WanBed.open();
     WanMesh mesh;
     try {
-      mesh = create(checkout, layout.addFounders(bed));
+      mesh = create(checkout, layout.addFounders(bed), commandLine);
     } catch (Throwable e) {
       bed.close();
       throw e;
@@ -62,6 +92,11 @@ public final class WanMesh extends RealMesh {
 
   /** Creates a mesh with a node on each founder, without starting it. The first three are seeds. */
   public static WanMesh create(Checkout checkout, List<WanHost> founders)
+      throws IOException, InterruptedException {
+    return create(checkout, founders, WanMesh::runInBuild);
+  }
+
+  private static WanMesh create(Checkout checkout, List<WanHost> founders, CommandLine commandLine)
       throws IOException, InterruptedException {
     WanMesh mesh = new WanMesh(checkout, founders.get(0).site().bed());
     return mesh.setUp(
@@ -78,7 +113,7 @@ public final class WanMesh extends RealMesh {
                   "--sites",
                   sites,
                   mesh.directory().toString());
-          InProcessCli.get().run(COMMAND_LIMIT, init).orThrow();
+          commandLine.run(init).orThrow();
           for (WanHost founder : founders) {
             mesh.add(founder);
           }

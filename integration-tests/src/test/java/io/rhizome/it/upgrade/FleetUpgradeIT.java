@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.RealMesh;
+import io.rhizome.it.ReleasedDistribution;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanMesh;
@@ -44,11 +45,10 @@ final class FleetUpgradeIT {
   @Test
   void worksWhileItsReleasesAreMixedAndHealsAfterwards(@TempDir Path directory) throws Exception {
     WanBed.missing().ifPresent(Assumptions::abort);
-    Path old =
-        new Release(checkout, Release.LAST).distribution().unpackInto(directory.resolve("old"));
+    Path old = new ReleasedDistribution(checkout).unpackInto(directory.resolve("old"));
     try (WanMesh mesh =
-        WanMesh.create(
-            checkout, bed -> List.of(bed.addSite("hq", WanLink.ofMillis(0)).addHost()))) {
+        WanMesh.createWith(
+            checkout, old, bed -> List.of(bed.addSite("hq", WanLink.ofMillis(0)).addHost()))) {
       mesh.setUp(
           () -> {
             found(mesh, old);

@@ -11,6 +11,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.RealMesh;
+import io.rhizome.it.ReleasedDistribution;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.sources.WebhookReceiver;
@@ -48,8 +49,7 @@ final class LastReleaseUpgradeIT {
   @Test
   void upgradesUnderItsOwnLoaderAndGoesBack(@TempDir Path dir) throws Exception {
     Checkout checkout = Checkout.find();
-    Path launcher =
-        new Release(checkout, Release.LAST).distribution().unpackInto(dir.resolve("last"));
+    Path launcher = new ReleasedDistribution(checkout).unpackInto(dir.resolve("last"));
     try (LaterReleases releases = LaterReleases.install(checkout);
         LocalMesh mesh =
             LocalMesh.createWith(
@@ -79,8 +79,7 @@ final class LastReleaseUpgradeIT {
   @Test
   void aStepBackLosesNoQueuedMessageAndNoJob(@TempDir Path dir) throws Exception {
     Checkout checkout = Checkout.find();
-    Path launcher =
-        new Release(checkout, Release.LAST).distribution().unpackInto(dir.resolve("last"));
+    Path launcher = new ReleasedDistribution(checkout).unpackInto(dir.resolve("last"));
     try (LaterReleases releases = LaterReleases.install(checkout);
         LocalMesh mesh =
             LocalMesh.createWith(

@@ -27,21 +27,13 @@ record Release(Checkout checkout, String commit) {
   /** Release 0.3. Its stored mesh has the engine too, and 20 results that wait for a webhook. */
   static final String THIRD = "bc837b1";
 
-  /**
-   * Release 0.4. Its nodes run on the stored mesh of {@link #THIRD}, and write their own formats
-   * there.
-   */
+  /** Release 0.4. The script {@code record} has written its stored mesh, and those that follow. */
   static final String FOURTH = "1813775";
 
-  /** Release 0.5, whose nodes run on the mesh of {@link #THIRD} too. */
   static final String FIFTH = "85e504f";
 
-  /**
-   * The only release that runs beside the build. Its nodes run on the mesh of {@link #THIRD} too.
-   */
+  /** The only release whose program is kept, and runs beside the build. */
   static final String LAST = ReleasedDistribution.LAST;
-
-  private static final String STORED_ENGINE_URL = "http://127.0.0.1:25090";
 
   /** The size of the stored mesh, whose nodes are all at site a. */
   static final int NODES = 3;
@@ -52,14 +44,11 @@ record Release(Checkout checkout, String commit) {
    */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=0";
 
-  ReleasedDistribution distribution() {
-    return new ReleasedDistribution(checkout, commit);
-  }
-
   /** Restores the release's stored mesh on free ports, without starting it. */
   LocalMesh storedMesh() throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
-    LocalMesh mesh = LocalMesh.unpack(checkout, distribution().file("mesh.tar.gz"), NODES, ports);
+    Path archive = ReleasedDistribution.folderOf(checkout, commit).resolve("mesh.tar.gz");
+    LocalMesh mesh = LocalMesh.unpack(checkout, archive, NODES, ports);
     mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_JAVA_OPTS", JAVA_OPTIONS));
     return mesh;
   }
@@ -72,7 +61,8 @@ record Release(Checkout checkout, String commit) {
     Path attached = mesh.node(2).directory().resolve("engines.json");
     String stored = Files.readString(attached);
     MockEngine engine = MockEngine.start("kind=lm_studio", "models=tiny:1b");
-    Files.writeString(attached, stored.replace(STORED_ENGINE_URL, engine.url()));
+    Files.writeString(attached, stored.replaceAll("http://127.0.0.1:[0-9]+", engine.url()));
+    Files.deleteIfExists(attached.resolveSibling(".engines.json.checked"));
     return engine;
   }
 }

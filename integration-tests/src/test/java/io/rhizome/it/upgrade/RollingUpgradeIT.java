@@ -5,83 +5,92 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.NodeProcess;
+import io.rhizome.it.PortPlan;
+import io.rhizome.it.RealMesh;
+import io.rhizome.it.ReleasedDistribution;
 import io.rhizome.it.engine.MockEngine;
-import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades a mesh from the last release to the current build, one node at a time. */
 @Order(1)
 final class RollingUpgradeIT {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+  private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final int ITEMS = 400;
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Checkout checkout = Checkout.find();
+  @TempDir private Path programs;
 
   @Test
-  void losesNothingFromTheLastRelease() throws Throwable {
-    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh();
+  void losesNothingFromTheLastReleaseAndShutsItOutAtTheFinish() throws Exception {
+    try (LocalMesh mesh = new Release(checkout, Release.LAST).storedMesh();
         MockEngine engine = Release.startEngine(mesh)) {
-      mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
-      upgrade(
-          new Release(checkout, Release.LAST),
-          mesh,
-          () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
+      Path earlier = unpackLastRelease(mesh.directory());
+      upgrade(mesh, earlier);
       assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
-      StoredMeshIT.assertDeliversQueuedResults(mesh);
+      StoredMeshIT.assertHasWhatWasRecorded(mesh);
+      assertThat(stampOf(mesh.node(3))).content().isEqualTo("0.6.0\n");
+
+      RealMesh.repeatUntilDone(() -> mesh.tryToOperate(1, "upgrade", "finish"));
+
+      for (NodeProcess node : mesh.nodes()) {
+        StoredMeshIT.await("the stamp")
+            .until(() -> Files.readString(stampOf(node)).equals("0.7.0\n"));
+      }
+      mesh.killAll();
+      assertRefuses(earlier, mesh.node(3));
     }
   }
 
   @Test
-  @EnabledIfSystemProperty(
-      named = "rhizome.nightly",
-      matches = "true",
-      disabledReason = "runs an unsupported release: mvn -Pnightly verify")
-  void anOlderNodeIsAProblemUntilItIsUpgraded() throws Exception {
+  void theLastReleaseRefusesANewMesh() throws Exception {
     try (LocalMesh mesh = LocalMesh.create(checkout, 1)) {
-      mesh.useQuickJit();
-      mesh.startAll();
-      Path older =
-          new Release(checkout, Release.FOURTH)
-              .distribution()
-              .unpackInto(mesh.directory().resolve("older"));
-      mesh.join(older, mesh.token(1)).awaitReady(Duration.ofMinutes(2));
-      StoredMeshIT.awaitOutput(mesh, "status", "runs release 0.4 or older", "all nodes stopped");
-
-      mesh.node(2).kill();
-      mesh.node(2).useLauncher(checkout.launcher());
-      mesh.restart(2);
-      mesh.awaitMembers();
-      StoredMeshIT.await("the end of the problem")
-          .until(() -> !rest(mesh, 1).get("/admin/v1/problems").contains("node-outdated"));
+      assertRefuses(unpackLastRelease(mesh.directory()), mesh.node(1));
     }
   }
 
-  /** A new mesh is protected, which the stored one is not. */
+  private Path unpackLastRelease(Path directory) throws IOException, InterruptedException {
+    return new ReleasedDistribution(checkout).unpackInto(directory.resolve("earlier"));
+  }
+
+  private static Path stampOf(NodeProcess node) {
+    return node.directory().resolve("oldest-reader");
+  }
+
+  private static void assertRefuses(Path earlier, NodeProcess node) throws Exception {
+    node.useLauncher(earlier);
+    node.start();
+    assertThat(node.awaitExit(START_LIMIT)).isNotZero();
+    assertThat(node.logTail()).contains("needs release 0.7.0 or newer, and this is 0.6.0");
+  }
+
   @Test
   @EnabledIfSystemProperty(
       named = "rhizome.nightly",
       matches = "true",
       disabledReason = "takes a minute: mvn -Pnightly verify")
-  void aNodeOfTheLastReleaseJoinsANewMeshAndIsUpgradedAndRolledBack() throws Exception {
-    try (LocalMesh mesh = LocalMesh.create(checkout, 2)) {
+  void aNodeOfTheLastReleaseJoinsAnUpgradedMeshAndIsUpgradedAndRolledBack() throws Exception {
+    Path earlier = unpackLastRelease(programs);
+    PortPlan ports = PortPlan.free(3, new Random());
+    try (LocalMesh mesh =
+        LocalMesh.createWith(checkout, earlier, 2, ports, "--no-default-placement")) {
+      mesh.nodes().forEach(node -> node.useLauncher(checkout.launcher()));
       mesh.useQuickJit();
       mesh.startAll();
       mesh.pushDigits(2);
-      Path earlier =
-          new Release(checkout, Release.LAST)
-              .distribution()
-              .unpackInto(mesh.directory().resolve("earlier"));
-      mesh.join(earlier, mesh.token(1)).awaitReady(Duration.ofMinutes(2));
+      mesh.join(earlier, mesh.token(1)).awaitReady(START_LIMIT);
       assertServesDigits(mesh, 3);
       for (Path launcher : List.of(checkout.launcher(), earlier)) {
         mesh.node(3).kill();
@@ -98,20 +107,16 @@ final class RollingUpgradeIT {
     assertThat(rest(mesh, i).infer("digits", Files.readAllBytes(checkout.seven()))).isNotEmpty();
   }
 
-  /**
-   * Starts the mesh on the earlier release, and upgrades it while policy is written and jobs run.
-   *
-   * @param hopToEarlier asks node 1, once it is upgraded, for a model that only node 2 serves
-   */
-  private void upgrade(Release release, LocalMesh mesh, Executable hopToEarlier) throws Throwable {
-    Path earlier = release.distribution().unpackInto(mesh.directory().resolve("earlier"));
+  /** Starts the mesh on the last release, and upgrades it while policy is written and jobs run. */
+  private void upgrade(LocalMesh mesh, Path earlier) throws IOException, InterruptedException {
     mesh.nodes().forEach(node -> node.useLauncher(earlier));
     mesh.startAll();
     awaitWhole(mesh);
     UpgradeTraffic traffic = UpgradeTraffic.start(mesh, Files.readAllBytes(checkout.sevenImage()));
     try (traffic) {
       restart(mesh, traffic, 1, checkout.launcher());
-      hopToEarlier.execute();
+      // Only node 2 has this model, so the request hops to the last release.
+      assertThat(rest(mesh, 1).chat("talk")).isNotEmpty();
       restart(mesh, traffic, 2, earlier);
       restart(mesh, traffic, 2, checkout.launcher());
       restart(mesh, traffic, 3, checkout.launcher());

@@ -70,10 +70,10 @@ final class SelfUpgradeIT {
   private static void upgrade(LaterReleases releases, LocalMesh mesh) throws Exception {
     NodeProcess desktop = mesh.node(1);
     NodeProcess laptop = mesh.node(2);
-    // This leaves the settings as release 0.4 wrote them.
     mesh.nodes().forEach(node -> node.useLauncher(releases.launcher()));
     mesh.setEnvironment("RHIZOME_JAVA_OPTS", LaterReleases.JAVA_OPTS);
     desktop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
+    laptop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "false");
     mesh.startAll();
     mesh.awaitMembers();
     mesh.operate(1, "model", "push", example(releases), "--name", "digits");

@@ -3,11 +3,13 @@ package io.rhizome.it.upgrade;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -36,7 +39,7 @@ final class StoredMeshIT {
   private static final List<String> POLICY =
       List.of("Site/a", "Tenant/acme", "Model/prod", "Route/r1", "Placement/p1");
 
-  /** The pipeline of the third release's stored mesh, with a webhook that answers. */
+  /** The pipeline of the stored meshes since release 0.3, with a webhook that answers. */
   private static final String DOOR =
       """
       kind: Pipeline
@@ -46,6 +49,12 @@ final class StoredMeshIT {
         source: {mqtt: "mqtt://127.0.0.1:26091", topic: door}
         steps: [{model: digits}]
         sinks: [{webhook: "%s", tokenSecret: hook}]
+      """;
+
+  /** The measures of an Iris virginica, which is class 2. */
+  private static final String FLOWER =
+      """
+      {"inputs": [{"name": "X", "datatype": "FP32", "shape": [1, 4], "data": [6.9, 3.1, 5.8, 2.3]}]}
       """;
 
   private static final String NIGHTLY = "takes a minute: mvn -Pnightly verify";
@@ -74,7 +83,7 @@ final class StoredMeshIT {
       assertEachItemHasOneResult(rest, "done2", FINISHED_ITEMS);
       awaitJobStoresWithoutEnvironment(mesh);
 
-      mesh.operate(3, "key", "create", "new", "--tenant", "acme");
+      assertTakesWritesOnceProtected(mesh);
       assertThat(mesh.operate(3, "placement", "status").out())
           .contains("Placement/p1 only reports its plan: an earlier release stored it");
     }
@@ -110,8 +119,17 @@ final class StoredMeshIT {
       assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
       awaitJobStoresWithoutEnvironment(mesh);
 
-      mesh.operate(3, "key", "create", "new", "--tenant", "acme");
+      assertTakesWritesOnceProtected(mesh);
     }
+  }
+
+  /** Meshes from before release 0.5 are not protected. */
+  private static void assertTakesWritesOnceProtected(LocalMesh mesh) {
+    Callable<Command> write =
+        () -> mesh.tryToOperate(3, "key", "create", "new", "--tenant", "acme");
+    await("a refusal").until(() -> write.call().err().contains("rhizome policy protect"));
+    RealMesh.repeatUntilDone(() -> mesh.tryToOperate(1, "policy", "protect", "--yes"));
+    RealMesh.repeatUntilDone(write);
   }
 
   /** Those releases stored the JVM's properties together with the environment. */
@@ -127,59 +145,53 @@ final class StoredMeshIT {
   @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
   void opensTheQueuedResultsOfTheThirdRelease() throws Exception {
     try (LocalMesh mesh = new Release(Checkout.find(), Release.THIRD).storedMesh()) {
-      mesh.own(Release.startEngine(mesh));
-      assertOpensThirdMesh(mesh);
+      mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+      start(mesh);
+      assertHasPolicyEngineAndJob(mesh);
+      assertTakesWritesOnceProtected(mesh);
+      assertDeliversQueuedResults(mesh);
     }
   }
 
   @Test
   @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
-  void opensWhatTheFourthReleaseWroteBeforeAllNodesStopped() throws Exception {
-    assertOpensWhatWasWrittenBy(Release.FOURTH);
+  void opensTheSealedNodeAndClosedJobStoreOfTheFourthRelease() throws Exception {
+    try (LocalMesh mesh = new Release(Checkout.find(), Release.FOURTH).storedMesh()) {
+      start(mesh);
+      assertTakesWritesOnceProtected(mesh);
+      assertHasWhatWasRecorded(mesh);
+    }
   }
 
   @Test
   @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
-  void opensWhatTheFifthReleaseWroteBeforeAllNodesStopped() throws Exception {
-    assertOpensWhatWasWrittenBy(Release.FIFTH);
-  }
-
-  private static void assertOpensWhatWasWrittenBy(String release) throws Exception {
-    Checkout checkout = Checkout.find();
-    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh()) {
-      mesh.own(Release.startEngine(mesh));
-      Path earlier =
-          new Release(checkout, release)
-              .distribution()
-              .unpackInto(mesh.directory().resolve("earlier"));
-      mesh.nodes().forEach(node -> node.useLauncher(earlier));
-      mesh.startAll();
-      mesh.awaitMembers();
-      RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
-      String item = Files.readString(checkout.seven()).replace("\n", "") + "\n";
-      await("job").until(() -> rest.submit("earlier", "digits", item.repeat(FINISHED_ITEMS)));
-      await("job").until(() -> rest.done("earlier") == FINISHED_ITEMS);
-      String key = mesh.operate(3, "key", "create", "earlier").out().strip();
-
-      for (NodeProcess node : mesh.nodes()) {
-        node.terminate();
-      }
-      for (NodeProcess node : mesh.nodes()) {
-        assertThat(node.awaitExit(LIMIT)).isZero();
-        node.useLauncher(checkout.launcher());
-      }
-      assertOpensThirdMesh(mesh);
-
-      byte[] seven = Files.readAllBytes(checkout.sevenImage());
-      await("key").until(() -> rest.infer("prod", seven, key).endsWith(":7"));
-      assertEachItemHasOneResult(rest, "earlier", FINISHED_ITEMS);
+  void opensTheProtectedPolicyAndTableModelOfTheFifthRelease() throws Exception {
+    try (LocalMesh mesh = new Release(Checkout.find(), Release.FIFTH).storedMesh()) {
+      start(mesh);
+      assertHasWhatWasRecorded(mesh);
+      assertClassifiesAFlower(mesh);
+      awaitOutput(mesh, "status --json", "conversion-outdated");
     }
   }
 
-  private static void assertOpensThirdMesh(LocalMesh mesh) throws Exception {
-    mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+  /** {@link RollingUpgradeIT} opens this mesh node by node. */
+  @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
+  void opensTheModelsOfAReplacedOperatorKeyOfTheLastRelease() throws Exception {
+    try (LocalMesh mesh = new Release(Checkout.find(), Release.LAST).storedMesh()) {
+      start(mesh);
+      assertHasWhatWasRecorded(mesh);
+      assertClassifiesAFlower(mesh);
+    }
+  }
+
+  private static void start(LocalMesh mesh) throws IOException, InterruptedException {
+    mesh.own(Release.startEngine(mesh));
     mesh.startAll();
     mesh.awaitMembers();
+  }
+
+  private static void assertHasPolicyEngineAndJob(LocalMesh mesh) throws Exception {
     RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
     await("policy")
         .until(
@@ -188,16 +200,41 @@ final class StoredMeshIT {
                     .containsAll(List.of("Tenant/acme", "Model/prod", "Pipeline/door")));
     await("engine").until(() -> !rest.chat("talk").isEmpty());
     await("job").until(() -> rest.done("done1") == FINISHED_ITEMS);
-    assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
+    await("results").untilAsserted(() -> assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS));
+  }
+
+  /** Checks what the script {@code record} stores with every release. Node 3 is the sealed one. */
+  static void assertHasWhatWasRecorded(LocalMesh mesh) throws Exception {
+    assertHasPolicyEngineAndJob(mesh);
+    RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
+    assertThat(rest.get("/v1/jobs/cancelled"))
+        .containsPattern("(?i)\"state\" *: *\"[a-z_]*cancelled");
+
+    byte[] seven = Files.readAllBytes(mesh.checkout().sevenImage());
+    String stored = Files.readString(mesh.directory().resolve("stored-key.txt")).strip();
+    String deleted = Files.readString(mesh.directory().resolve("deleted-key.txt")).strip();
+    await("key").until(() -> rest.infer("prod", seven, stored).endsWith(":7"));
+    assertThatThrownBy(() -> rest.infer("prod", seven, deleted)).hasMessageContaining("401");
+
+    String former = "--operator-key=" + mesh.directory().resolve("former.key");
+    assertThat(mesh.ask(3, "key", "create", "forged", former).err())
+        .contains("does not belong to an operator");
     assertDeliversQueuedResults(mesh);
   }
 
-  /** Gives the pipeline of the third release's mesh a webhook, and awaits its stored results. */
-  static void assertDeliversQueuedResults(LocalMesh mesh) throws Exception {
+  private static void assertClassifiesAFlower(LocalMesh mesh) {
+    RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
+    await("the table model")
+        .until(
+            () -> rest.answer("iris", FLOWER.getBytes(UTF_8)).at("/outputs/0/data/0").asInt() == 2);
+  }
+
+  /** Gives the stored pipeline a webhook, and awaits its stored results. */
+  private static void assertDeliversQueuedResults(LocalMesh mesh) throws Exception {
     try (WebhookReceiver hook = new WebhookReceiver()) {
       Path door =
           Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
-      mesh.operate(1, "apply", "-f", door.toString());
+      RealMesh.repeatUntilDone(() -> mesh.tryToOperate(1, "apply", "-f", door.toString()));
       await("the stored results")
           .until(
               () ->

@@ -64,7 +64,7 @@ public final class Installation implements AutoCloseable {
       switch (version) {
         case BUILD -> copyWithoutClassArchives(checkout.distribution(), home);
         case LAST_RELEASE -> {
-          ReleasedDistribution last = new ReleasedDistribution(checkout, ReleasedDistribution.LAST);
+          ReleasedDistribution last = new ReleasedDistribution(checkout);
           last.unpackInto(home);
           Directories.unpack(last.file("classes.tar.xz"), home);
         }

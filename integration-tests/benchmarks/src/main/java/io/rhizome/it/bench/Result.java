@@ -153,7 +153,7 @@ public record Result(
             quick,
             seed,
             commit.id(),
-            ReleasedDistribution.BASELINE,
+            ReleasedDistribution.LAST,
             commit.dirty(),
             keptRows,
             skipped,

@@ -91,7 +91,7 @@ final class AllBenchmarksTest {
         "mixed",
         HEAD,
         Map.of(),
-        Map.of("row", new Origin("other", ReleasedDistribution.BASELINE, "Z80")));
+        Map.of("row", new Origin("other", ReleasedDistribution.LAST, "Z80")));
 
     assertThat(runAll("done", "earlier", "dirty", "partial", "mixed", "new")).isZero();
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchTest {
   private static final String EARLIER =
       "{\"lastRelease\": \"%s\", \"figures\": {\"lost\": 0, \"late\": 0}}"
-          .formatted(ReleasedDistribution.BASELINE);
+          .formatted(ReleasedDistribution.LAST);
 
   @TempDir Path root;
 

@@ -21,7 +21,7 @@ final class PublishedFiguresTest {
   @TempDir Path results;
 
   @Test
-  void noPublishedFigureIsOlderThanTheLastRelease() throws IOException {
+  void noPublishedFigureIsOutdated() throws IOException {
     assertThat(ResultFile.readAll(Checkout.find().results()))
         .allSatisfy(
             (name, result) ->
@@ -58,7 +58,7 @@ final class PublishedFiguresTest {
             "old",
             new Origin("abc", "e69fea3", "Z80"),
             "new",
-            new Origin("def", ReleasedDistribution.BASELINE, "Z80"));
+            new Origin("def", ReleasedDistribution.LAST, "Z80"));
 
     assertThat(publish("hop", kept).get("hop"))
         .extracting(ResultFile::outdatedParts)

@@ -46,14 +46,14 @@ final class RowBenchmarkTest {
   @Test
   void publishingOneRowKeepsTheOtherAndNamesItsCommitAndProcessor(@TempDir Path root)
       throws Exception {
-    Checkout checkout = withLongRow(root, ReleasedDistribution.BASELINE);
+    Checkout checkout = withLongRow(root, ReleasedDistribution.LAST);
 
     for (int run = 0; run < 2; run++) {
       assertThat(publishShortRow(checkout)).isOne();
       ResultFile result = ResultFile.read(checkout.results(), "two");
       assertThat(result.figures()).map(Figure::text).containsExactly("1", "3");
       assertThat(result.keptRows())
-          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.BASELINE, "Z80")));
+          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.LAST, "Z80")));
       assertThat(FigureTables.caption(result)).contains("`long` at abc on Z80");
     }
   }
@@ -71,7 +71,7 @@ final class RowBenchmarkTest {
 
   @Test
   void publishingOneRowHidesNoAbortedRow(@TempDir Path root) throws Exception {
-    Checkout checkout = withLongRow(root, ReleasedDistribution.BASELINE);
+    Checkout checkout = withLongRow(root, ReleasedDistribution.LAST);
     Path file = checkout.results().resolve("two.json");
     Files.writeString(file, Files.readString(file).replace(", \"lost\": 3", ""));
 

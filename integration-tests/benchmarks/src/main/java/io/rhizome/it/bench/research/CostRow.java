@@ -10,17 +10,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
-/** Compares the CPU time and the memory of one large run with those of an earlier release. */
+/** Compares the CPU time and the memory of one large run with those of the last release. */
 final class CostRow {
-  /** The commit of release 0.3. */
-  private static final String RELEASE = "bc837b1";
-
   private static final Duration LIMIT = Duration.ofMinutes(30);
   private static final String SCENARIO =
-      "{kind: mesh, duration: 2m, latencies: '%s', workload: {rate: 100}}";
+      "{kind: mesh, duration: 2m, latencies: '%s', workload: {rate: 100, warmUp: 0s}}";
 
   /** Runs its arguments, and prints their CPU seconds and their peak resident KiB. */
   private static final String MEASURE =
@@ -31,7 +27,7 @@ final class CostRow {
 
   static Readings measure(Checkout checkout, Path matrix) throws IOException, InterruptedException {
     Path earlier =
-        new ReleasedDistribution(checkout, RELEASE)
+        new ReleasedDistribution(checkout)
             .unpackInto(
                 Files.createTempDirectory(
                         checkout.root().resolve("integration-tests/benchmarks/target"), "cost")
@@ -39,8 +35,7 @@ final class CostRow {
     Path scenario =
         Files.writeString(Files.createTempFile("scenario", ".yaml"), SCENARIO.formatted(matrix));
     try {
-      // Release 0.3 sends no requests in its warm-up, so both do the same work.
-      JsonNode own = run(checkout, checkout.launcher(), scenario, "--set", "workload.warmUp=0s");
+      JsonNode own = run(checkout, checkout.launcher(), scenario);
       JsonNode other = run(checkout, earlier, scenario);
       return new Readings()
           .with("cpu_s", own.get(0).asDouble())
@@ -54,13 +49,10 @@ final class CostRow {
     }
   }
 
-  private static JsonNode run(Checkout checkout, Path launcher, Path scenario, String... options)
+  private static JsonNode run(Checkout checkout, Path launcher, Path scenario)
       throws IOException, InterruptedException {
     List<String> words =
-        new ArrayList<>(
-            List.of(
-                "python3", "-c", MEASURE, launcher.toString(), "sim", "run", scenario.toString()));
-    words.addAll(List.of(options));
+        List.of("python3", "-c", MEASURE, launcher.toString(), "sim", "run", scenario.toString());
     return Command.run(checkout.root(), LIMIT, words).orThrow().json();
   }
 }

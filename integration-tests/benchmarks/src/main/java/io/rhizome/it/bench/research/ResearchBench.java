@@ -111,7 +111,7 @@ public final class ResearchBench extends RowBenchmark {
         engine: llama.cpp with SmolLM2 135M on one thread is recorded and fitted at 1 and 4 streams.
         engine_err is the worse error of the median time for an answer at 2 and 8 streams.
         cost: two minutes and 12,000 requests with a node at each place of --matrix, with this
-        release and with release 0.3. Memory is the peak resident size.
+        build and with release 0.6. Memory is the peak resident size.
         plan: the worst gap between site choice and exhaustive search on 200 generated cases.
         cities: plan sites for all places of --cities and its 200 largest as candidates, for 20 sites.
         trace: the file of --trace on 8 engines at four sites, in the default heap of the simulator.

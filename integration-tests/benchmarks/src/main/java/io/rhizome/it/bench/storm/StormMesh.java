@@ -147,8 +147,7 @@ final class StormMesh implements AutoCloseable {
 
   private void prepareForFaults(Checkout checkout) throws IOException, InterruptedException {
     Path launcher =
-        new ReleasedDistribution(checkout, ReleasedDistribution.LAST)
-            .unpackInto(mesh.directory().resolve("last-release"));
+        new ReleasedDistribution(checkout).unpackInto(mesh.directory().resolve("last-release"));
     Layout.LAST_RELEASE.forEach(host -> node(host).process().useLauncher(launcher));
     for (String host : Layout.FOUNDERS) {
       writeAsLastRelease(node(host).process().directory());
