@@ -6,11 +6,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jline.terminal.Attributes;
 import org.jline.terminal.Size;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jline.utils.AttributedString;
+import org.jline.utils.Curses;
 import org.jline.utils.Display;
 import org.jline.utils.InfoCmp.Capability;
 
@@ -24,16 +27,31 @@ final class FullScreen implements AutoCloseable {
 
   private final Terminal terminal;
   private final Display display;
+
+  /**
+   * Goes directly to standard output, because JLine's shutdown hook may close the terminal first.
+   */
+  private final String leave;
+
   private boolean closed;
 
   private FullScreen(Terminal terminal) {
     this.terminal = terminal;
     display = new Display(terminal, true);
+    leave = sequence(Capability.cursor_normal) + sequence(Capability.exit_ca_mode);
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "restore-terminal"));
     terminal.enterRawMode();
+    // Raw mode would turn Ctrl-C into a key, which nobody reads while a node is slow.
+    Attributes attributes = terminal.getAttributes();
+    attributes.setLocalFlag(Attributes.LocalFlag.ISIG, true);
+    terminal.setAttributes(attributes);
     terminal.puts(Capability.enter_ca_mode);
     terminal.puts(Capability.cursor_invisible);
     display.clear();
+  }
+
+  private String sequence(Capability capability) {
+    return Curses.tputs(Objects.requireNonNullElse(terminal.getStringCapability(capability), ""));
   }
 
   /** Returns empty unless standard input and output are a terminal that can move its cursor. */
@@ -42,6 +60,7 @@ final class FullScreen implements AutoCloseable {
         TerminalBuilder.builder()
             .systemOutput(TerminalBuilder.SystemOutput.SysOut)
             .nativeSignals(false)
+            .graphemeCluster(false)
             .dumb(true)
             .build();
     if (terminal.getStringCapability(Capability.cursor_address) == null) {
@@ -82,10 +101,9 @@ final class FullScreen implements AutoCloseable {
       return;
     }
     closed = true;
+    System.out.print(leave);
+    System.out.flush();
     try {
-      terminal.puts(Capability.cursor_visible);
-      terminal.puts(Capability.exit_ca_mode);
-      terminal.flush();
       terminal.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
