@@ -196,11 +196,7 @@ final class PipelineSourcesIT {
     // Each half fits into the broker's queue, so the test does not depend on the node's speed.
     for (int end : List.of(540, 1_080)) {
       doorBroker.publish("meters", readings.subList(end - 540, end));
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(mesh.operate(1, "pipeline", "status", "meters").out())
-                      .contains("queued: " + end + " "));
+      awaitQueued("meters", end);
     }
 
     apply(meters("node-2", "echo"));
@@ -231,6 +227,29 @@ final class PipelineSourcesIT {
 
   @Test
   @Order(5)
+  void messagesRunWhereTheyAreIfTheirPipelineLeavesTheSite() throws Exception {
+    String valves = meters("node-1", "absent").replace("meters", "valves");
+    apply(valves);
+    doorBroker.awaitSubscriber("valves");
+    doorBroker.publish("valves", Collections.nCopies(30, "[1]"));
+    awaitQueued("valves", 30);
+
+    apply(valves.replace("absent", "echo").replace("site: plant", "site: elsewhere"));
+
+    assertThat(await().until(() -> results("valves"), all -> ids(all).size() == 30))
+        .allMatch(result -> result.has("outputs") && result.path("late").asBoolean());
+  }
+
+  private void awaitQueued(String pipeline, int count) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(mesh.operate(1, "pipeline", "status", pipeline).out())
+                    .contains("queued: " + count + " "));
+  }
+
+  @Test
+  @Order(6)
   void theNextOwnerRepeatsTheIdsOfMessagesWhoseAcknowledgementsWereLost() throws Exception {
     doorLink.setDeaf(true);
     doorBroker.publish("door", Collections.nCopies(3, "[8]"));
