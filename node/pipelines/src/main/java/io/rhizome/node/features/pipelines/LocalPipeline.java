@@ -165,7 +165,11 @@ final class LocalPipeline implements AutoCloseable {
     } else if (now == null && staysOwner && !start()) {
       health = Health.FAILED;
     }
-    if (now != null && health == Health.FLOWING && stuckMillis() < MAX_LISTENING_LAG_MILLIS) {
+    // Messages that wait for a former owner's are unheard too.
+    if (now != null
+        && health == Health.FLOWING
+        && stuckMillis() < MAX_LISTENING_LAG_MILLIS
+        && !formerOwners.areAwaited()) {
       now.run().onListened(Math.min(MAX_ROUND_NANOS, nowNanos - roundNanos));
     }
     roundNanos = nowNanos;
