@@ -108,7 +108,9 @@ final class GraphFile {
                 .filter(row -> !row.equals(first))
                 .flatMap(List::stream)
                 .anyMatch(ends::contains);
-    return !isLink && hasKey(first, keys);
+    return !isLink
+        && (hasKey(first, keys)
+            || (hasKey(first, OTHER) && first.stream().anyMatch(LinkFields::isKnown)));
   }
 
   /** Reads links that always exist, from an edge list or GraphML. */

@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
 
 /** Opens the files that a user named. */
 public final class InputFiles {
+  /** The names of a row that sums up the others. */
+  static final Pattern SUMMARY = Pattern.compile("(?i)total|sum|mean|average|median");
+
   private static final Pattern PACKED = Pattern.compile("(?i).*\\.(xz|gz|bz2|zst|zip)");
   private static final Pattern GAP = Pattern.compile("(?i)|[-–—?*x]|#?n/?a|nan|null|none|inf");
 

@@ -44,7 +44,6 @@ public final class MatrixFile {
 
   private static final FileUnit USUAL_UNIT = new FileUnit(TimeScale.MILLIS, "assumed", false);
   private static final int MAX_ROWS_TO_HEADER = 20;
-  private static final Pattern SUMMARY = Pattern.compile("(?i)total|sum|mean|average|median");
 
   private final String name;
   private final RoundTripCells cells;
@@ -282,7 +281,8 @@ public final class MatrixFile {
   private static boolean isNote(Row row, List<String> header) {
     boolean onlyWords =
         row.cells().stream().noneMatch(RoundTripCells::isValue) && !words(row).isEmpty();
-    return (onlyWords || SUMMARY.matcher(cell(row, 0)).matches()) && !header.contains(cell(row, 0));
+    return (onlyWords || InputFiles.SUMMARY.matcher(cell(row, 0)).matches())
+        && !header.contains(cell(row, 0));
   }
 
   private void addRow(Row row, int index, int start, int expected) {

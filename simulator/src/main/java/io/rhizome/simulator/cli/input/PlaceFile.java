@@ -99,10 +99,15 @@ public final class PlaceFile {
     cells.observe(latitude, longitude, amount);
     List<Place> places = new ArrayList<>();
     List<Long> lacking = new ArrayList<>();
+    long[] totals = {0};
     cells.forEach(
         row -> {
           if (cells.text(row, name).isEmpty()) {
             throw cells.refusal(row, name, "is empty; name the place");
+          }
+          if (InputFiles.SUMMARY.matcher(cells.text(row, name)).matches()) {
+            totals[0]++;
+            return;
           }
           if (places.size() + lacking.size() == MAX_PLACES) {
             throw new InputException(
@@ -130,6 +135,7 @@ public final class PlaceFile {
                   : ": no row has a weight; fill or remove that column"));
     }
     FileSummary summary = cells.summarize();
+    summary.cut(totals[0], "with a total or a mean");
     if (!lacking.isEmpty()) {
       summary.cut(lacking.size(), "without a weight, the first in line " + lacking.get(0));
     }

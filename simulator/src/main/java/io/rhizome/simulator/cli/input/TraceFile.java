@@ -10,6 +10,7 @@ import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -200,7 +201,7 @@ public final class TraceFile {
     Map<String, String> renamed = new LinkedHashMap<>();
     Map<String, String> owners = new LinkedHashMap<>();
     for (String model : models(request -> !request.model().isEmpty())) {
-      String name = ModelSetup.validName(model);
+      String name = ModelSetup.validName(Normalizer.normalize(model, Normalizer.Form.NFKC));
       String other = owners.put(name, model);
       if (other != null) {
         throw new InputException(

@@ -48,6 +48,11 @@ class GraphFileTest {
   }
 
   @Test
+  void aHeaderThatLacksAColumnIsNoLink() {
+    assertThatThrownBy(() -> links("target,rtt_ms\na,5\n")).hasMessageContaining("column 'source'");
+  }
+
+  @Test
   void readsALossInPercent() throws IOException {
     assertThat(links("source,target,loss (%)\na,b,0.5\n").links().get(0).quality().loss())
         .isEqualTo(0.005);

@@ -21,6 +21,13 @@ class PlaceFileTest {
   }
 
   @Test
+  void aRowOfTotalsIsNoPlace() throws IOException {
+    assertThat(read("name,weight\na,1\nb,2\nTotal,3\n").contents())
+        .extracting(PlaceFile.Place::name)
+        .containsExactly("a", "b");
+  }
+
+  @Test
   void readsADumpOfGeoNames() throws IOException {
     String line =
         "1,Aha,Aha,\"A\" town,42.5,1.5,P,PPL,AD,,08,,,,900,,1033,Europe/Andorra,2024-01-31\n";

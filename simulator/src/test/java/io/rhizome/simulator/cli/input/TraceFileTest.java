@@ -55,6 +55,13 @@ class TraceFileTest {
   }
 
   @Test
+  void aModelHasOneNameInEveryFormOfUnicode() throws IOException {
+    assertThat(read("time_s,model~1,ｃｈａｔ~2,cafe\u0301s"))
+        .extracting(RecordedRequest::model)
+        .containsExactly("chat", "caf-s");
+  }
+
+  @Test
   void readsTheModelSiteAndSizeOfPlainRequests() throws IOException {
     assertThat(read("time_s,site,model,bytes~3,berlin,digits,800"))
         .containsExactly(new RecordedRequest(0, "digits", "berlin", 0, 0, 800, List.of()));
