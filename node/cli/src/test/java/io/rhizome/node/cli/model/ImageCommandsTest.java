@@ -140,7 +140,7 @@ class ImageCommandsTest {
         .startsWith("rhizome: " + empty + ": has no labels");
     String latin = Files.write(dir.resolve("latin.txt"), new byte[] {(byte) 0xe9}).toString();
     assertThat(push("--postprocess", "topk(1)", "--labels", latin).err())
-        .startsWith("rhizome: " + latin + ":1: byte 0xE9 after '' is not UTF-8 text");
+        .startsWith("rhizome: " + latin + ":1: is not text in UTF-8 at column 1");
   }
 
   private String image(String name, byte[] bytes) throws Exception {
