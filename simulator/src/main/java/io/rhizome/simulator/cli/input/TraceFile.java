@@ -201,9 +201,10 @@ public final class TraceFile {
     Map<String, String> renamed = new LinkedHashMap<>();
     Map<String, String> owners = new LinkedHashMap<>();
     for (String model : models(request -> !request.model().isEmpty())) {
-      String name = ModelSetup.validName(Normalizer.normalize(model, Normalizer.Form.NFKC));
-      String other = owners.put(name, model);
-      if (other != null) {
+      String normal = Normalizer.normalize(model, Normalizer.Form.NFKC);
+      String name = ModelSetup.validName(normal);
+      String other = owners.put(name, normal);
+      if (other != null && !other.equals(normal)) {
         throw new InputException(
             "%s: the models %s and %s would both be named '%s'; rename one"
                 .formatted(text.name(), Excerpt.of(other), Excerpt.of(model), name));

@@ -56,9 +56,9 @@ class TraceFileTest {
 
   @Test
   void aModelHasOneNameInEveryFormOfUnicode() throws IOException {
-    assertThat(read("time_s,model~1,ｃｈａｔ~2,cafe\u0301s"))
+    assertThat(read("time_s,model~1,ｃｈａｔ~2,cafe\u0301s~3,chat"))
         .extracting(RecordedRequest::model)
-        .containsExactly("chat", "caf-s");
+        .containsExactly("chat", "caf-s", "chat");
   }
 
   @Test
