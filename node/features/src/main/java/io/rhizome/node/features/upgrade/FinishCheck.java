@@ -28,6 +28,9 @@ final class FinishCheck {
   /** Returns what forbids the step, with the remedy; empty if the step is due. */
   static Optional<String> obstacle(
       PolicySnapshot policy, List<KnownMember> members, boolean atLeaf) {
+    if (policy.version() == 0) {
+      return Optional.of("this node does not have the mesh's policy yet; try again in a moment");
+    }
     if (!policy.isProtected()) {
       return Optional.of("the mesh is not protected yet; first run `rhizome policy protect`");
     }

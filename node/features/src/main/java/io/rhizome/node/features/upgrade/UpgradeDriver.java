@@ -262,9 +262,10 @@ final class UpgradeDriver implements AutoCloseable {
           long version = node.policy().snapshot().version();
           readPolicy();
           boolean atLeaf = node.members().far().mayExist();
-          Optional<String> obstacle = isUnfinished() ? findObstacleToFinish() : Optional.empty();
+          boolean finished = node.enrolled().isUpgradeFinished();
+          Optional<String> obstacle = finished ? Optional.empty() : findObstacleToFinish();
           return UpgradeReports.status(attempt, mesh, atLeaf)
-              .setFinish(obstacle.isPresent() ? "BLOCKED" : isUnfinished() ? "DUE" : "FINISHED")
+              .setFinish(finished ? "FINISHED" : obstacle.isPresent() ? "BLOCKED" : "DUE")
               .setFinishObstacle(obstacle.orElse(""))
               .setPolicyVersion(version)
               .setAtLeaf(atLeaf)

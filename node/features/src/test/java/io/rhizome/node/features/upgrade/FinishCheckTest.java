@@ -59,6 +59,12 @@ final class FinishCheckTest {
   }
 
   @Test
+  void aNodeWithoutPolicyCannotTell() {
+    assertThat(FinishCheck.obstacle(PolicySnapshot.EMPTY, List.of(), false).orElseThrow())
+        .contains("does not have the mesh's policy");
+  }
+
+  @Test
   void aLeafCannotTellAndAnUndoComesFirst() {
     assertThat(FinishCheck.obstacle(mesh.store.snapshot(), List.of(), true).orElseThrow())
         .contains("--node");
