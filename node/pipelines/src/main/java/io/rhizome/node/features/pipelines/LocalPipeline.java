@@ -134,7 +134,7 @@ final class LocalPipeline implements AutoCloseable {
     unstrandedNanos = nowNanos;
     sinks = factory.sinks(spec);
     try {
-      messages = spec.readsBroker() ? factory.messages(spec, formerOwners) : null;
+      messages = session == null ? null : factory.messages(spec, formerOwners, session.order);
       sinks.recover();
     } catch (IOException e) {
       queuesUnread = true;
@@ -145,6 +145,7 @@ final class LocalPipeline implements AutoCloseable {
   /** Starts or stops the pipeline, and returns the claim to send to the other candidates. */
   Optional<Claim> onRound(long nowNanos, List<NodeId> candidates) {
     stats.onRound(nowNanos);
+    reopenMessages();
     for (SinkQueue queue : sinks.list()) {
       long total = queue.info().getSent();
       sent.merge(
@@ -220,7 +221,7 @@ final class LocalPipeline implements AutoCloseable {
 
   void onSession(SessionNotes notes) {
     if (session != null) {
-      session.watch.adopt(notes);
+      session.adopt(notes);
     }
   }
 
@@ -235,10 +236,26 @@ final class LocalPipeline implements AutoCloseable {
   MessageQueues openMessages() throws IOException {
     MessageQueues open = messages;
     if (open == null) {
-      open = factory.messages(spec, formerOwners);
+      open = factory.messages(spec, formerOwners, Objects.requireNonNull(session).order);
       messages = open;
     }
     return open;
+  }
+
+  /** Lets the messages of a node that is not the owner move, once its disk works again. */
+  private void reopenMessages() {
+    if (hasUnopenedMessages()) {
+      try {
+        var unused = openMessages();
+      } catch (IOException e) {
+        log.debug("the queues of pipeline {} still cannot be opened", spec.name(), e);
+      }
+    }
+  }
+
+  /** True while the disk may have messages that {@link #messages} does not show. */
+  boolean hasUnopenedMessages() {
+    return spec.readsBroker() && messages == null;
   }
 
   /** Empty unless the queues of messages are open. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.CameraPin;
 import io.rhizome.mesh.v1.MessageSerials;
+import io.rhizome.mesh.v1.MessageTerms;
 import io.rhizome.mesh.v1.PipelineClaims;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelineClaimsReceived;
@@ -32,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +68,9 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private volatile boolean scanned;
   private volatile Consumer<LocalPipeline> afterRound = pipeline -> {};
 
+  /** The names of the Pipeline documents from which {@link #pipelines} was made. */
+  private volatile Set<String> applied = Set.of();
+
   /** The end of the time in which this node runs no source, because it hands over its queues. */
   private @Nullable Long heldUntilNanos;
 
@@ -73,7 +78,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     this.node = node;
     this.sites = sites;
     rounds = node.runtime().rounds("pipelines", this);
-    this.factory = new RunFactory(node, () -> pipelines, alerts);
+    this.factory = new RunFactory(node, () -> pipelines, this::hasOpenedMessages, alerts);
     this.setAside = new SetAsideQueues(factory.queueDirectory());
   }
 
@@ -141,6 +146,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
                         new LocalPipeline(
                             spec, pipelines.get(name), factory, node.runtime().nanos())));
     pipelines = next;
+    applied = Set.copyOf(specs.keySet());
     offerAsModels();
     // Version 0 means that the node has no complete policy yet.
     if (policy.version() > 0) {
@@ -178,6 +184,13 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   boolean knowsAllQueues() {
     return !everUsed
         || (scanned && pipelines.values().stream().allMatch(LocalPipeline::hasReadQueues));
+  }
+
+  /** True if the messages of all pipelines in policy are in open queues, or if it has none. */
+  private boolean hasOpenedMessages() {
+    return node.policy().snapshot().list(KIND).keySet().stream()
+            .allMatch(key -> applied.contains(key.name()))
+        && pipelines.values().stream().noneMatch(LocalPipeline::hasUnopenedMessages);
   }
 
   PreviousQueues previousQueues() {
@@ -285,6 +298,12 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         var unused =
             answer.thenAcceptAsync(
                 received -> {
+                  // The terms come first, because the end of the wait starts queued messages.
+                  MessageTerms terms = received.getTermsMap().get(name);
+                  SessionKeeper session = sessionOf(name);
+                  if (terms != null && session != null) {
+                    session.order.adopt(terms);
+                  }
                   if (!received.getUnfinishedList().contains(name)) {
                     pipeline.formerOwners.onFinished(askedNanos, peer);
                   }
@@ -300,11 +319,27 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
           claims.getPinsMap().forEach((name, pin) -> onPin(from, name, pin));
           claims.getMovingList().forEach(name -> onMoving(from, name));
           claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim, claims));
-          return PipelineClaimsReceived.newBuilder()
-              .addAllUnfinished(
-                  claims.getByPipelineMap().keySet().stream().filter(this::isUnfinished).toList())
-              .build();
+          return answerTo(claims);
         });
+  }
+
+  private PipelineClaimsReceived answerTo(PipelineClaims claims) {
+    PipelineClaimsReceived.Builder answer = PipelineClaimsReceived.newBuilder();
+    for (String name : claims.getByPipelineMap().keySet()) {
+      if (isUnfinished(name)) {
+        answer.addUnfinished(name);
+      }
+      SessionKeeper session = sessionOf(name);
+      if (session != null) {
+        answer.putTerms(name, session.order.notes());
+      }
+    }
+    return answer.build();
+  }
+
+  private @Nullable SessionKeeper sessionOf(String name) {
+    LocalPipeline pipeline = pipelines.get(name);
+    return pipeline == null ? null : pipeline.session;
   }
 
   /** A node that stops moves nothing, so nobody needs to wait for it. */

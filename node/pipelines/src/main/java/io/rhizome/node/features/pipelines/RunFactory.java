@@ -18,6 +18,7 @@ import io.rhizome.node.features.pipelines.sources.CameraPins;
 import io.rhizome.node.features.pipelines.sources.Frame;
 import io.rhizome.node.features.pipelines.sources.InputMemory;
 import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.sources.MessageOrder;
 import io.rhizome.node.features.pipelines.sources.MessageQueues;
 import io.rhizome.node.features.pipelines.sources.MqttSource;
 import io.rhizome.node.features.pipelines.sources.QueueSource;
@@ -39,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +64,7 @@ final class RunFactory {
   RunFactory(
       PipelinesContext node,
       Supplier<Map<String, LocalPipeline>> pipelines,
+      BooleanSupplier messagesOpen,
       Consumer<Sighting> alerts) {
     this.pipelines = pipelines;
     this.alerts = alerts;
@@ -70,6 +73,7 @@ final class RunFactory {
         new PreviousQueues(
             () ->
                 pipelines.get().values().stream().flatMap(one -> one.messages().stream()).toList(),
+            messagesOpen,
             node.runtime()::nanos);
     Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
     outlets = new Outlets(nodeName(), brokers, node.outbound(), node.secrets(), node.runtime());
@@ -112,7 +116,8 @@ final class RunFactory {
   }
 
   /** Opens the queues of a pipeline's messages. Blocks. */
-  MessageQueues messages(PipelineSpec spec, FormerOwners formerOwners) throws IOException {
+  MessageQueues messages(PipelineSpec spec, FormerOwners formerOwners, MessageOrder order)
+      throws IOException {
     return new MessageQueues(
         queueDirectory().resolve(spec.name()),
         spec.sinks().size(),
@@ -123,6 +128,7 @@ final class RunFactory {
                 .map(rule -> "policy keeps its data off this node's disk: " + rule)
                 .or(previousQueues::objection),
         formerOwners::areAwaited,
+        order,
         runtime()::nanos,
         runtime().wallMillis());
   }

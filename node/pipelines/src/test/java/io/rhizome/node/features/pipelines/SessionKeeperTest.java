@@ -3,6 +3,8 @@ package io.rhizome.node.features.pipelines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.mesh.v1.MessageTerms;
+import io.rhizome.mesh.v1.SessionNotes;
 import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -18,6 +20,17 @@ class SessionKeeperTest {
         new SessionWatch(
             "door", "", "session", (kind, subject, site, text, once) -> {}, () -> 0, () -> 0);
     return new SessionKeeper(StateDirectory.open(dir), "door", watch, null, Runnable::run);
+  }
+
+  @Test
+  void theTermsOfAnotherOwnerOutlastARestartAndNeverGoBack() throws IOException {
+    MessageTerms terms = MessageTerms.newBuilder().setLatest(9).setFinished(7).build();
+    SessionKeeper first = start();
+    first.adopt(SessionNotes.newBuilder().setSession("another").setTerms(terms).build());
+    first.adopt(SessionNotes.getDefaultInstance());
+    first.onRound();
+
+    assertThat(start().onRound().getTerms()).isEqualTo(terms);
   }
 
   @Test

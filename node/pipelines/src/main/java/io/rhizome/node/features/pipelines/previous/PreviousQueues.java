@@ -6,6 +6,7 @@ import io.rhizome.node.features.pipelines.sources.MessageQueues;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -18,11 +19,18 @@ public final class PreviousQueues {
   static final long SEAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Supplier<List<MessageQueues>> queues;
+  private final BooleanSupplier allOpen;
   private final LongSupplier nanos;
   private volatile long sealedUntilNanos;
 
-  /** Takes the queues of all pipelines, each of which must obey {@link #objection}. */
-  public PreviousQueues(Supplier<List<MessageQueues>> queues, LongSupplier nanos) {
+  /**
+   * Takes the open queues of all pipelines, each of which must obey {@link #objection}.
+   *
+   * @param allOpen returns false while a pipeline's queues are not among them, as after a start
+   */
+  public PreviousQueues(
+      Supplier<List<MessageQueues>> queues, BooleanSupplier allOpen, LongSupplier nanos) {
+    this.allOpen = allOpen;
     this.queues = queues;
     this.nanos = nanos;
     sealedUntilNanos = nanos.getAsLong();
@@ -33,9 +41,9 @@ public final class PreviousQueues {
     return member.protocol() < Member.PROTOCOL;
   }
 
-  /** Does not block. */
+  /** True if no queue has messages, or may have some. Does not block. */
   public boolean areEmpty() {
-    return queues.get().stream().allMatch(queue -> queue.size() == 0);
+    return allOpen.getAsBoolean() && queues.get().stream().allMatch(queue -> queue.size() == 0);
   }
 
   /** Lets the queues take no more messages if all are empty, and else returns false. Blocks. */

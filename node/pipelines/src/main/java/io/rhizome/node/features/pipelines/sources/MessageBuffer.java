@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A message is acknowledged without being on disk or having a result only if it overflows, and
  * is counted then.
+ *
+ * <p>A message from the disk is late if a newer one has started in this run, or has a result from
+ * any run that the {@link MessageOrder} knows of.
  */
 final class MessageBuffer {
   private static final Logger log = LoggerFactory.getLogger(MessageBuffer.class);
@@ -64,6 +67,8 @@ final class MessageBuffer {
     /** The message's place in the queue, if it was written while it ran. */
     private long sequence = -1;
 
+    private Place place = Place.FIRST;
+
     /**
      * Describes a message.
      *
@@ -81,6 +86,15 @@ final class MessageBuffer {
       this.atMostOnce = atMostOnce;
       this.release = release;
       this.acknowledge = acknowledge;
+    }
+  }
+
+  /** A message's place in the {@link MessageOrder}. */
+  private record Place(long term, long position) {
+    static final Place FIRST = new Place(0, 0);
+
+    boolean isBefore(Place other) {
+      return term == other.term ? position < other.position : term < other.term;
     }
   }
 
@@ -102,8 +116,11 @@ final class MessageBuffer {
 
   private long retryNanos;
 
-  /** The arrival of the newest message that this node took from the broker and has started. */
-  private long newestMillis = Long.MIN_VALUE;
+  /** The last message of the current connection. */
+  private Place lastArrived = Place.FIRST;
+
+  /** The newest message that this run has started, from memory or from either queue. */
+  private Place newestStarted = Place.FIRST;
 
   private String readFault = "";
   private boolean closed;
@@ -139,7 +156,12 @@ final class MessageBuffer {
     if (waiting.size() < CROWD) {
       uncrowdedNanos = now;
     }
-    waiting.addAll(arrivals);
+    for (Arrival arrival : arrivals) {
+      long term = queues.order.termOfArrival(lastArrived.term(), arrival.message.getTimeMillis());
+      lastArrived = new Place(term, lastArrived.position() + 1);
+      arrival.place = lastArrived;
+      waiting.add(arrival);
+    }
     Arrival oldest = running.isEmpty() ? waiting.peek() : running.peek();
     if (oldest == null) {
       queues.setObstacle(queues.size() == 0 ? "" : readFault);
@@ -182,7 +204,13 @@ final class MessageBuffer {
     long bytes = 0;
     var all = Stream.concat(running.stream(), waiting.stream()).iterator();
     while (bytes < BATCH_BYTES && all.hasNext()) {
-      byte[] record = all.next().message.toByteArray();
+      Arrival next = all.next();
+      byte[] record =
+          next.message.toBuilder()
+              .setTerm(next.place.term())
+              .setPosition(next.place.position())
+              .build()
+              .toByteArray();
       batch.add(record);
       bytes += record.length;
     }
@@ -242,7 +270,7 @@ final class MessageBuffer {
       return null;
     }
     running.add(next);
-    newestMillis = next.message.getTimeMillis();
+    onStarted(next.place);
     return toInput(next.message, next.nanos, false, () -> finish(next));
   }
 
@@ -266,9 +294,13 @@ final class MessageBuffer {
     QueuedMessage message = parse(entry.content());
     storedMemory.holdAnyway(bytes);
     long timeMillis = message.getTimeMillis();
+    Place place = new Place(message.getTerm(), message.getPosition());
     boolean late =
-        (cursor.equals(moved) && timeMillis < newestMillis) || queues.wasSetAside(timeMillis);
-    newestMillis = cursor.equals(own) ? timeMillis : newestMillis;
+        place.isBefore(newestStarted)
+            || queues.order.isOvertaken(place.term())
+            || queues.wasSetAside(timeMillis);
+    queues.order.onStored(place.term());
+    onStarted(place);
     long ageMillis = Math.max(0, wallMillis.getAsLong() - timeMillis);
     return toInput(
         message,
@@ -276,8 +308,15 @@ final class MessageBuffer {
         late,
         () -> {
           storedMemory.release(bytes);
+          queues.order.onFinished(place.term());
           finish(cursor, sequence);
         });
+  }
+
+  private void onStarted(Place place) {
+    if (newestStarted.isBefore(place)) {
+      newestStarted = place;
+    }
   }
 
   /** A record that is no message gets an error, so that it does not block the queue. */
@@ -311,6 +350,7 @@ final class MessageBuffer {
 
   private synchronized void finish(Arrival arrival) {
     arrival.release.run();
+    queues.order.onFinished(arrival.place.term());
     if (running.remove(arrival)) {
       arrival.acknowledge.run();
     } else if (arrival.sequence >= 0) {
@@ -332,8 +372,9 @@ final class MessageBuffer {
     queues.setObstacle(readFault);
   }
 
-  /** Forgets the waiting messages that the broker will send again. */
+  /** Ends the term, and forgets the waiting messages that the broker will send again. */
   synchronized void onDisconnected() {
+    lastArrived = Place.FIRST;
     waiting.stream().filter(one -> !one.atMostOnce).forEach(one -> one.release.run());
     waiting.removeIf(one -> !one.atMostOnce);
   }

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 
 /**
  * The messages of one pipeline that wait on this node's disk. They outlast the node's time as the
- * pipeline's owner. Those that a former owner has moved here are older than the node's own, so they
- * have a queue of their own, and run first. Thread-safe.
+ * pipeline's owner. Those that a former owner has moved here are usually older than the node's own,
+ * so they have a queue of their own, and run first. Thread-safe.
  */
 public final class MessageQueues {
   /** The bound of each queue: about two million sensor readings. */
@@ -42,6 +42,7 @@ public final class MessageQueues {
   final DiskQueue moved;
 
   final QueueLosses losses;
+  final MessageOrder order;
 
   private final Supplier<Optional<String>> objection;
   private final BooleanSupplier expectsOlder;
@@ -72,6 +73,7 @@ public final class MessageQueues {
       long maxBytes,
       Supplier<Optional<String>> objection,
       BooleanSupplier expectsOlder,
+      MessageOrder order,
       LongSupplier nanos,
       long wallMillis)
       throws IOException {
@@ -82,6 +84,7 @@ public final class MessageQueues {
     inUse = directory.resolve(IN_USE);
     setAsideMillis = size() > 0 && !Files.isDirectory(inUse) ? wallMillis : Long.MIN_VALUE;
     this.sinks = sinks;
+    this.order = order;
     this.objection = objection;
     this.nanos = nanos;
     this.expectsOlder = expectsOlder;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.QueuedMessage;
+import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
@@ -42,7 +43,11 @@ final class MessageBufferTest {
   private long nanos;
   private int next;
   private int dropped;
-  private final PreviousQueues previous = new PreviousQueues(() -> List.of(queues), () -> nanos);
+  private long clockErrorMillis;
+  private MessageOrder order = new MessageOrder();
+  private boolean allOpen = true;
+  private final PreviousQueues previous =
+      new PreviousQueues(() -> List.of(queues), () -> allOpen, () -> nanos);
 
   @BeforeEach
   void create() throws IOException {
@@ -58,17 +63,18 @@ final class MessageBufferTest {
             BOUND,
             () -> rule.or(previous::objection),
             () -> expectsOlder.getAsBoolean(),
+            order,
             () -> nanos,
             next);
     InputMemory.Share memory = new InputMemory(8 << 20, 1 << 20).newShare();
     buffer = new MessageBuffer(queues, memory, () -> dropped++, () -> nanos, () -> 0);
   }
 
-  private static QueuedMessage message(int number) {
+  private QueuedMessage message(int number) {
     return QueuedMessage.newBuilder()
         .setId(Integer.toString(number))
         .setPayload(ByteString.copyFromUtf8("reading"))
-        .setTimeMillis(number)
+        .setTimeMillis(number + clockErrorMillis)
         .build();
   }
 
@@ -96,6 +102,37 @@ final class MessageBufferTest {
       input.acknowledge().run();
     }
     return numbers;
+  }
+
+  /** Gives each message that may start its result, and returns the numbers of the late ones. */
+  private List<Integer> runAllAndListLate() {
+    List<Integer> late = new ArrayList<>();
+    for (SourceInput input = buffer.poll(); input != null; input = buffer.poll()) {
+      if (input.isOutdated()) {
+        late.add(Integer.valueOf(input.id()));
+      }
+      input.acknowledge().run();
+    }
+    assertThat(queues.size()).isZero();
+    return late;
+  }
+
+  /** Goes on at a node, which has the notes of the last one if it has {@code heard} from it. */
+  private void moveTo(String node, boolean heard) throws IOException {
+    MessageOrder last = order;
+    order = new MessageOrder();
+    if (heard) {
+      order.adopt(last.notes());
+    }
+    directory = Files.createDirectories(pipelines.resolve(node));
+    open();
+  }
+
+  /** Queues arriving messages, and returns the records of the whole queue. */
+  private List<byte[]> queue(int count) throws IOException {
+    arrive(count, false);
+    pass(MessageBuffer.PATIENCE_NANOS);
+    return queues.own.peek(100, BOUND).stream().map(DiskQueue.Entry::content).toList();
   }
 
   private static List<Integer> upTo(int end) {
@@ -201,6 +238,99 @@ final class MessageBufferTest {
 
     queues.addMoved(List.of(message(2).toByteArray()));
     assertThat(Objects.requireNonNull(buffer.poll()).isOutdated()).isTrue();
+  }
+
+  @Test
+  void ownMessagesAreLateAfterTheNewerOnesOfAFormerOwner() throws IOException {
+    moveTo("a", false);
+    queue(2);
+    moveTo("b", false);
+    List<byte[]> newer = queue(2);
+    moveTo("a", false);
+    queues.addMoved(newer);
+    assertThat(runAllAndListLate()).containsExactly(0, 1);
+  }
+
+  @Test
+  void movedMessagesAreLateAfterNewerOnesThatMovedFirst() throws IOException {
+    List<byte[]> older = queue(2);
+    moveTo("b", true);
+    List<byte[]> newer = queue(4);
+    moveTo("c", false);
+    queues.addMoved(newer.subList(2, 4));
+    queues.addMoved(newer.subList(0, 2));
+    queues.addMoved(older);
+    assertThat(runAllAndListLate()).containsExactly(2, 3, 0, 1);
+  }
+
+  @Test
+  void messagesAreLateIfAnEarlierRunHasFinishedANewerOneWhateverItsClock() throws IOException {
+    clockErrorMillis = Duration.ofDays(1).toMillis();
+    List<byte[]> older = queue(2);
+    clockErrorMillis = 0;
+    moveTo("b", true);
+    arrive(1, false);
+    assertThat(runAll()).containsExactly(2);
+    moveTo("c", true);
+    queues.addMoved(older);
+    assertThat(runAllAndListLate()).containsExactly(0, 1);
+  }
+
+  @Test
+  void aNewerMessageThatAnEarlierRunHasOnlyStartedMakesNoneLate() throws IOException {
+    List<byte[]> older = queue(2);
+    moveTo("b", true);
+    queue(2);
+    assertThat(buffer.poll()).isNotNull();
+    assertThat(buffer.poll()).isNotNull();
+    open();
+    queues.addMoved(older);
+    assertThat(runAllAndListLate()).isEmpty();
+  }
+
+  @Test
+  void messagesInOrderAreNotLateIfClocksDifferOrStepBack() throws IOException {
+    clockErrorMillis = 4_000;
+    queue(2);
+    clockErrorMillis = 3_000;
+    queue(2);
+    buffer.onDisconnected();
+    clockErrorMillis = 2_000;
+    queue(2);
+    open();
+    clockErrorMillis = 1_000;
+    List<byte[]> older = queue(2);
+    moveTo("b", true);
+    clockErrorMillis = 0;
+    queue(2);
+    queues.addMoved(older);
+    assertThat(runAllAndListLate()).isEmpty();
+  }
+
+  @Test
+  void arrivalsAreNewerThanAllMessagesThatHaveRunFromANodeWithAFastClock() throws IOException {
+    clockErrorMillis = 4_000;
+    List<byte[]> older = queue(2);
+    moveTo("b", false);
+    clockErrorMillis = 0;
+    arrive(1, false);
+    assertThat(runAll()).containsExactly(2);
+    queues.addMoved(older);
+    assertThat(runAll()).containsExactly(0, 1);
+    queue(2);
+    assertThat(runAllAndListLate()).isEmpty();
+  }
+
+  @Test
+  void aQueueThatIsNotOpenHoldsTheStepBack() {
+    allOpen = false;
+    assertThat(previous.areEmpty()).isFalse();
+    assertThat(previous.sealIfEmpty()).isFalse();
+    assertThat(previous.objection()).isEmpty();
+
+    allOpen = true;
+    assertThat(previous.sealIfEmpty()).isTrue();
+    assertThat(new PreviousQueues(List::of, () -> true, () -> nanos).sealIfEmpty()).isTrue();
   }
 
   @Test
