@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.storm;
 
+import java.util.List;
 import java.util.Map;
 
 /** An entry of a {@link History}. Times are milliseconds since the history began. */
@@ -32,6 +33,17 @@ sealed interface Event {
       String holder,
       String detail)
       implements Event {}
+
+  /**
+   * The oldest version that answered a request or a job for {@link Layout#PLACED_MODEL}.
+   *
+   * @param entries the hosts that may have chosen the version
+   */
+  record Version(String asker, List<String> entries, long beginMillis, long endMillis, int version)
+      implements Event {}
+
+  /** A node showed the rollout as completed. */
+  record Completed(String host, long shownMillis) implements Event {}
 
   /** An acknowledged write of policy. The values of one document only grow. */
   record Write(String host, String document, int value, long version, long endMillis)

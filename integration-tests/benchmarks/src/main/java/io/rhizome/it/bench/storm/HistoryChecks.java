@@ -55,6 +55,7 @@ final class HistoryChecks {
     checks.checkWritesSucceed(History.select(events, Event.FailedWrite.class));
     checks.checkPolicyHistory();
     checks.checkLogs();
+    checks.found.addAll(new PermittedVersions(events, checks.timeline).findViolations());
     return checks.found;
   }
 

@@ -29,6 +29,7 @@ final class JobWork {
   private final Duration retention;
   private final List<Job> accepted = new CopyOnWriteArrayList<>();
   private final Set<Job> finished = ConcurrentHashMap.newKeySet();
+  private final Set<Job> recorded = ConcurrentHashMap.newKeySet();
   private final Set<String> tookLastJob = ConcurrentHashMap.newKeySet();
   private final AtomicInteger numbers = new AtomicInteger();
 
@@ -150,6 +151,7 @@ final class JobWork {
     if (results.size() != ITEMS) {
       return Optional.of(results.size() + " results for " + ITEMS + " items");
     }
+    int oldest = Integer.MAX_VALUE;
     for (int item = 0; item < ITEMS; item++) {
       JsonNode result = NodeCalls.parse(results.get(item));
       if (!job.isRight(item, result)) {
@@ -158,6 +160,13 @@ final class JobWork {
                 .formatted(item, results.get(item)));
       }
       latestVersion.accumulateAndGet(result.path("model_version").asInt(), Math::max);
+      oldest = Math.min(oldest, result.path("model_version").asInt());
+    }
+    if (!job.isChat() && recorded.add(job)) {
+      // The job's site may offload items to any other site of the zone.
+      history.add(
+          new Event.Version(
+              job.id(), Layout.FOUNDERS, job.submittedMillis(), history.nowMillis(), oldest));
     }
     return Optional.empty();
   }

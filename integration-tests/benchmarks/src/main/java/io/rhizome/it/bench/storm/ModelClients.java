@@ -3,6 +3,7 @@ package io.rhizome.it.bench.storm;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Sends requests for the three models, and judges each answer. Thread-safe. */
@@ -44,6 +45,12 @@ final class ModelClients {
           Answers.isRightTensor(answer, model, input)
               ? Event.Outcome.ANSWERED
               : Event.Outcome.WRONG;
+    }
+    if (outcome == Event.Outcome.ANSWERED && model.equals(Layout.PLACED_MODEL)) {
+      int version = answer.path("model_version").asInt();
+      history.add(
+          new Event.Version(
+              "input " + input, List.of(entry), beginMillis, history.nowMillis(), version));
     }
     String holder = answer.at("/parameters/rhizome_served_by").asText();
     record(entry, model, beginMillis, outcome, holder, "input " + input + ": " + reply.describe());

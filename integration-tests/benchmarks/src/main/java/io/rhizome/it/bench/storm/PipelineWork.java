@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** Publishes numbers to the pipeline's broker, and looks for their results. Thread-safe. */
@@ -65,7 +66,7 @@ final class PipelineWork {
       Double earlier = outputsById.putIfAbsent(result.path("id").asText(), output);
       if (!possible.contains(output)) {
         flaws.add("no message has the result " + result);
-      } else if (!namesItsModel(result)) {
+      } else if (!namesItsModel(result, mesh::runsLastRelease)) {
         flaws.add("another model than " + MODEL + " is named by " + result);
       } else if (earlier != null && earlier != output) {
         flaws.add("another message has the id of " + result);
@@ -75,9 +76,11 @@ final class PipelineWork {
     return flaws;
   }
 
-  /** A node of release 0.6 names no models. */
-  private static boolean namesItsModel(JsonNode result) {
+  /** The pipeline's model has one version. Only a node of release 0.6 may fail to name it. */
+  static boolean namesItsModel(JsonNode result, Predicate<String> runsLastRelease) {
     JsonNode models = result.path("models");
-    return models.isMissingNode() || (models.size() == 1 && models.path(0).asText().equals(MODEL));
+    return models.isMissingNode()
+        ? runsLastRelease.test(result.path("node").asText())
+        : models.size() == 1 && models.path(0).asText().equals(MODEL);
   }
 }

@@ -46,6 +46,7 @@ final class StormMesh implements AutoCloseable {
   private final Map<String, SmallDisk> disks = new TreeMap<>();
   private final Map<String, WallClock> clocks = new TreeMap<>();
   private final WanMesh mesh;
+  private final Purpose purpose;
   private final Mosquitto broker;
   private final WebhookReceiver webhook;
   private final String webhookUrl;
@@ -105,6 +106,7 @@ final class StormMesh implements AutoCloseable {
   private StormMesh(WanMesh mesh, Purpose purpose, Path logs)
       throws IOException, InterruptedException {
     this.mesh = mesh;
+    this.purpose = purpose;
     WanBed bed = mesh.bed();
     var unused =
         mesh.add(bed.addNatSite(Layout.siteOf(Layout.BEHIND_NAT), WanLink.ofMillis(15)).addHost());
@@ -216,6 +218,11 @@ final class StormMesh implements AutoCloseable {
         .filter(host -> node(host).name().equals(name))
         .findFirst()
         .orElse(name);
+  }
+
+  /** Returns true if the node of a name such as node-1 runs the last release. */
+  boolean runsLastRelease(String name) {
+    return purpose == Purpose.STORM && Layout.LAST_RELEASE.contains(hostOf(name));
   }
 
   MockEngine engine(String host) {

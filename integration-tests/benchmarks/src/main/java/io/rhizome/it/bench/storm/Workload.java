@@ -94,6 +94,9 @@ final class Workload implements AutoCloseable {
 
   /** Starts the rollout after a delay, and repeats its commands until they succeed. */
   void startRolloutAfter(Duration delay) {
+    for (String host : Layout.FOUNDERS) {
+      repeat(readers, 10, number -> watchRollout(host));
+    }
     long dueMillis = history.nowMillis() + delay.toMillis();
     readers.add(
         Duration.ofSeconds(5),
@@ -109,6 +112,12 @@ final class Workload implements AutoCloseable {
             throw new UncheckedIOException(e);
           }
         });
+  }
+
+  private void watchRollout(String host) throws IOException, InterruptedException {
+    if (mesh.at(host).admin("rollouts").at("/rollouts/0/phase").asText().equals("COMPLETED")) {
+      history.add(new Event.Completed(host, history.nowMillis()));
+    }
   }
 
   /** Ends all writes, and records what the mesh then fails to restore. Requests go on meanwhile. */

@@ -63,6 +63,43 @@ final class HistoryChecksTest {
     read(second, host, version, version, "");
   }
 
+  private void version(long fromSecond, long toSecond, int version, String... entries) {
+    events.add(
+        new Event.Version("asker", List.of(entries), fromSecond * 1000, toSecond * 1000, version));
+  }
+
+  private void switchAt(long second, String host) {
+    events.add(new Event.Completed(host, (second - 40) * 1000));
+    version(second, second, 2, host);
+  }
+
+  @Test
+  void theOldVersionIsPermittedUntilItsEntryHasSwitched() {
+    version(10, 10, 2, "a1");
+    version(20, 20, 1, "a1");
+    switchAt(100, "a1");
+    version(99, 101, 1, "a1");
+    version(110, 110, 1, "a2");
+    assertThat(violated()).isEmpty();
+
+    kill(120, 130, "a1");
+    version(140, 140, 1, "a1");
+    assertThat(violated()).containsExactly(PermittedVersions.INVARIANT);
+  }
+
+  @Test
+  void aJobMayUseTheOldVersionOnlyIfOneOfItsNodesMayInItsLifetime() {
+    switchAt(100, "a1");
+    switchAt(200, "a3");
+    version(150, 250, 1, "a1", "a3");
+    fault(400, 410, broken(Impact.link("a3", "b1")));
+    version(300, 405, 1, "a1", "a3");
+    assertThat(violated()).isEmpty();
+
+    version(300, 350, 1, "a1", "a3");
+    assertThat(violated()).containsExactly(PermittedVersions.INVARIANT);
+  }
+
   @Test
   void oneHolderThatIsDownExcusesNoFailure() {
     fault(10, 20, Impact.on(Impact.Effect.DOWN, "b1"));
