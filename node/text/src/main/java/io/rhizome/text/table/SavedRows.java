@@ -21,6 +21,10 @@ public record SavedRows(SavedText file, char separator, boolean quoted) {
   /** Quoted cells and NetworkX's attributes may hold any separator. */
   private static final Pattern ENCLOSED = Pattern.compile("\"[^\"]*+\"|\\{[^{}]*+}");
 
+  /** Finds a number such as {@code 0,5} that white space divides from the rest of its line. */
+  private static final Pattern SPACED_DECIMAL =
+      Pattern.compile("(?<!\\S)[+-]?[0-9.]++,[0-9][^\\s,;|]*+(?!\\S)");
+
   private static final int SAMPLED_LINES = 100;
 
   /** Takes the first separator that at least half of the lines have, or else white space. */
@@ -31,6 +35,11 @@ public record SavedRows(SavedText file, char separator, boolean quoted) {
             .filter(line -> !line.isBlank() && !isComment(line.strip()))
             .limit(SAMPLED_LINES)
             .map(line -> ENCLOSED.matcher(line).replaceAll(""))
+            .map(
+                line ->
+                    line.strip().contains(" ")
+                        ? SPACED_DECIMAL.matcher(line).replaceAll("0")
+                        : line)
             .toList();
     int needed = lines.size() < 2 ? 1 : Math.max(2, lines.size() / 2);
     String declared = CsvRecords.declaredSeparator(head);

@@ -7,6 +7,7 @@ import io.rhizome.simulator.graph.Movement;
 import io.rhizome.text.InputException;
 import io.rhizome.text.table.ColumnName;
 import io.rhizome.text.table.CsvRecords;
+import io.rhizome.text.table.SavedNumbers;
 import io.rhizome.text.table.SavedRows;
 import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedTable.Row;
@@ -45,6 +46,9 @@ final class GraphFile {
   private final TableCells cells;
   private final List<String> facts = new ArrayList<>();
 
+  /** True if the file has no header, and no separator but spaces. */
+  private boolean spaced;
+
   /** The time in the file that becomes time 0. */
   private long originNanos;
 
@@ -56,7 +60,9 @@ final class GraphFile {
     this.file = file;
     SavedText text = InputFiles.open(file);
     SavedRows rows = SavedRows.of(text);
-    if (rows.separator() == '\t') {
+    char separator = rows.separator();
+    if (separator == '\t'
+        && firstRows(rows).stream().noneMatch(row -> hasNameWithSpaces(row, bare.size()))) {
       // Published edge lists mix tabs and spaces.
       rows = new SavedRows(text, CsvRecords.SPACES, false);
     }
@@ -65,10 +71,11 @@ final class GraphFile {
       cells = TableCells.of(SavedTable.withAnyOf(text, keys));
     } else {
       cells = TableCells.withoutHeader(rows, bare, Integer.MAX_VALUE);
+      spaced = separator == CsvRecords.SPACES;
       facts.add("no header");
       if (lines.stream().anyMatch(words -> words.size() > bare.size())) {
         warn.accept(
-            "warning: %s: only the first %d cells of a line are read; to use more, save it as CSV with a header"
+            "warning: %s: only the first %d cells of a line are read; for more cells or for names with spaces, save it as CSV with a header"
                 .formatted(file, bare.size()));
       }
     }
@@ -84,6 +91,19 @@ final class GraphFile {
       }
     }
     return first;
+  }
+
+  /**
+   * Tests a row that was split at tabs. In an edge list, a third word that is a number or a list of
+   * attributes is no part of a name.
+   */
+  private static boolean hasNameWithSpaces(List<String> row, int columns) {
+    if (row.size() < columns) {
+      return false;
+    }
+    String[] words = (row.get(0) + " " + row.get(1)).strip().split(" +", -1);
+    return words.length > 2
+        && (columns > 2 || !(SavedNumbers.isNumber(words[2]) || words[2].startsWith("{")));
   }
 
   private static boolean hasKey(List<String> cells, List<String> keys) {
@@ -167,8 +187,7 @@ final class GraphFile {
             throw cells.refusal(
                 row, end, "is before the start; write the time at which the contact ends");
           }
-          graph.addLink(
-              cells.text(row, one), cells.text(row, other), fromNanos, untilNanos, quality);
+          graph.addLink(name(row, one), name(row, other), fromNanos, untilNanos, quality);
         });
     return describe(file, graph.build(), summarize());
   }
@@ -188,7 +207,7 @@ final class GraphFile {
                 "has more than %d positions; cut it with head".formatted(MAX_POSITIONS));
           }
           points
-              .computeIfAbsent(cells.text(row, site), first -> new TreeMap<>())
+              .computeIfAbsent(name(row, site), first -> new TreeMap<>())
               .put(
                   nanos(row, time), new Movement.Point(cells.number(row, x), cells.number(row, y)));
         });
@@ -202,6 +221,20 @@ final class GraphFile {
       throw new InputException(file + ": " + e.getMessage(), e);
     }
     return describe(file, graph, summarize());
+  }
+
+  private String name(Row row, int column) {
+    String name = cells.text(row, column);
+    if (name.isEmpty()) {
+      throw cells.refusal(row, column, "is empty; name the site, after a single separator");
+    }
+    if (spaced && (name.contains(",") || name.contains(";"))) {
+      throw cells.refusal(
+          row,
+          column,
+          "holds a separator, but spaces seem to divide the cells; save the file as CSV with a header");
+    }
+    return name;
   }
 
   private int column(List<String> keys) {

@@ -85,6 +85,39 @@ class GraphFileTest {
   }
 
   @Test
+  void aDecimalCommaBetweenSpacesIsNoSeparator() throws IOException {
+    assertThat(links("a b 0,5\nb c 1.234,5\n").names()).containsExactly("a", "b", "c");
+    assertThat(warnings).singleElement().asString().contains("only the first 2 cells");
+    assertThat(links("0,1\n1,2\n").names()).containsExactly("0", "1", "2");
+    assertThat(links("Site 1,Site 2\nSite 2,Site 3\n").names()).hasSize(3).contains("Site 2");
+    assertThat(GraphFile.contacts(file("a b 0,5 2,5\n"), warnings::add).contents().links())
+        .containsExactly(new Link(0, 1, SECOND / 2, 5 * SECOND / 2, Link.Quality.DEFAULT));
+  }
+
+  @Test
+  void aNameBetweenTabsMayHoldSpaces() throws IOException {
+    assertThat(links("Boston\tAlbany\nNew York\tBoston\n").names())
+        .containsExactly("Boston", "Albany", "New York");
+    assertThat(links("Site 1\tSite 2\n").names()).containsExactly("Site 1", "Site 2");
+    Path walk = file("0\tmast\t0\t0\n0\tcar 1\t-100\t0\n20\tcar 1\t100\t0\n");
+    assertThat(GraphFile.positions(walk, 35, warnings::add).contents().names())
+        .containsExactly("mast", "car 1");
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void readsAnEdgeListThatMixesTabsAndSpaces() throws IOException {
+    for (String text :
+        List.of(
+            "a b\t0.5\nb c\t1 1700000000\n",
+            "a\tb 0,5\nb\tc {}\n",
+            "a\t\tb\nb\tc\na c\n",
+            "a\tb\tslow link\nb\tc\tfast link\n")) {
+      assertThat(links(text).names()).as(text).containsExactly("a", "b", "c");
+    }
+  }
+
+  @Test
   void readsLabelsPositionsAndDefaultsFromGraphMl() throws IOException {
     Graph graph =
         links(
@@ -135,6 +168,8 @@ class GraphFileTest {
       textBlock =
           """
       a b~c | :2: has 1 cells
+      Room 1,2~Room 2,3 | :1: target '1,2' holds a separator
+      a,,b | :1: target '' is empty
       source,target,delay~a,b,5 | name it delay_ms
       source,target,loss~a,b,5 | :2: loss must be from 0 to 1
       source,other~a,b | has no column 'target'
