@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -99,15 +100,20 @@ public final class PlaceFile {
     cells.observe(latitude, longitude, amount);
     List<Place> places = new ArrayList<>();
     List<Long> lacking = new ArrayList<>();
-    long[] totals = {0};
+    LongSummaryStatistics totals = new LongSummaryStatistics();
+    List<Row> likeTotals = new ArrayList<>();
     cells.forEach(
         row -> {
           if (cells.text(row, name).isEmpty()) {
             throw cells.refusal(row, name, "is empty; name the place");
           }
           if (InputFiles.SUMMARY.matcher(cells.text(row, name)).matches()) {
-            totals[0]++;
-            return;
+            // Real places have such names too, but a total has no position.
+            if (InputFiles.isGap(cells.text(row, latitude))) {
+              totals.accept(row.line());
+              return;
+            }
+            likeTotals.add(row);
           }
           if (places.size() + lacking.size() == MAX_PLACES) {
             throw new InputException(
@@ -135,7 +141,16 @@ public final class PlaceFile {
                   : ": no row has a weight; fill or remove that column"));
     }
     FileSummary summary = cells.summarize();
-    summary.cut(totals[0], "with a total or a mean");
+    if (totals.getCount() > 0) {
+      summary.cut(
+          totals.getCount(), "named like a total or a mean, the first in line " + totals.getMin());
+    }
+    if (!likeTotals.isEmpty()) {
+      Row first = likeTotals.get(0);
+      summary.addFact(
+          "'%s' in line %d has a position, so it is no total"
+              .formatted(cells.text(first, name), first.line()));
+    }
     if (!lacking.isEmpty()) {
       summary.cut(lacking.size(), "without a weight, the first in line " + lacking.get(0));
     }

@@ -28,6 +28,18 @@ class PlaceFileTest {
   }
 
   @Test
+  void aRowWithAPositionIsAPlaceWhateverItsName() throws IOException {
+    Loaded<List<PlaceFile.Place>> places =
+        read("name,lat,lon,weight\nSum,1,2,5\nMedian,3,4,6\nTotal,,,11\n");
+
+    assertThat(places.contents()).map(PlaceFile.Place::name).containsExactly("Sum", "Median");
+    assertThat(places.summary().line())
+        .contains("named like a total or a mean, the first in line 4", "'Sum' in line 2");
+    String line = "1,Sum,Sum,,42.5,1.5,P,PPL,AD,,08,,,,900,,1033,Europe/Andorra,2024-01-31\n";
+    assertThat(read(line.replace(',', '\t')).contents()).hasSize(1);
+  }
+
+  @Test
   void readsADumpOfGeoNames() throws IOException {
     String line =
         "1,Aha,Aha,\"A\" town,42.5,1.5,P,PPL,AD,,08,,,,900,,1033,Europe/Andorra,2024-01-31\n";
