@@ -67,7 +67,10 @@ public final class RecordLines {
   /** The lines up to the header, or those of a row whose quoted cell has not ended. */
   private final StringBuilder open = new StringBuilder();
 
+  /** The lines so far in which the header was sought. */
   private int linesToHeader;
+
+  private boolean hasItems;
   private boolean quoted;
   private int lastLine;
 
@@ -146,10 +149,22 @@ public final class RecordLines {
         findHeader();
         return null;
       }
+      if (!quoted && replacesTitle(known, text)) {
+        return null;
+      }
       boolean toggles = text.chars().filter(character -> character == '"').count() % 2 == 1;
       List<String> cells = quoted && !toggles ? null : takeCells(known.separator(), toggles);
       SavedTable.Row row = cells == null ? null : known.row("", number, cells);
-      return row == null ? null : toRequest(toRecord(row), hold);
+      if (cells == null || row == null) {
+        return null;
+      }
+      if (cells.size() < names.size()) {
+        throw new MalformedException(
+            "the row has %d cells, but the header has %d; write an empty cell for a missing value"
+                .formatted(cells.size(), names.size()));
+      }
+      hasItems = true;
+      return toRequest(toRecord(row), hold);
     } catch (IOException | ConfigException e) {
       // The caller names the line.
       throw new MalformedException(String.valueOf(e.getMessage()).replaceFirst("^:\\d+: ", ""), e);
@@ -157,15 +172,45 @@ public final class RecordLines {
   }
 
   private void findHeader() throws IOException, MalformedException {
-    SavedTable.Header found =
-        SavedTable.findHeader(open.append('\n').toString(), column -> isField(fieldOf(column)))
-            .orElse(null);
-    if (found == null) {
-      if (++linesToHeader == SavedTable.MAX_ROWS_TO_HEADER) {
-        throw missingHeader();
-      }
-      return;
+    SavedTable.Header found = headerIn(open.append('\n').toString());
+    if (found != null) {
+      useHeader(found);
+    } else if (++linesToHeader == SavedTable.MAX_ROWS_TO_HEADER) {
+      throw missingHeader();
     }
+  }
+
+  private SavedTable.@Nullable Header headerIn(String lines) throws IOException {
+    return SavedTable.findHeader(lines, column -> isField(fieldOf(column))).orElse(null);
+  }
+
+  /**
+   * A title such as {@code Text,,} passes for the header until the real one arrives. Returns true
+   * if this line is the real one, which then takes the title's place.
+   */
+  private boolean replacesTitle(SavedTable.Header known, String line)
+      throws IOException, MalformedException {
+    if (!mayBeTitle(known) || linesToHeader == SavedTable.MAX_ROWS_TO_HEADER) {
+      return false;
+    }
+    linesToHeader++;
+    SavedTable.Header found = headerIn(line);
+    if (found == null || mayBeTitle(found)) {
+      return false;
+    }
+    if (hasItems) {
+      throw new MalformedException(
+          "the row looks like a header below a title; remove the title, or put the row's text into quotes");
+    }
+    useHeader(found);
+    return true;
+  }
+
+  private static boolean mayBeTitle(SavedTable.Header row) {
+    return row.cells().stream().skip(1).allMatch(String::isEmpty);
+  }
+
+  private void useHeader(SavedTable.Header found) throws MalformedException {
     Set<String> exact = new HashSet<>(found.cells());
     names =
         found.cells().stream()

@@ -91,6 +91,29 @@ class RecordLinesTest {
   }
 
   @Test
+  void skipsATitleThatIsNamedLikeAColumn() throws Exception {
+    for (String title : List.of("Note,,\n", "Note\n", "Note;;\n\n", "May\nPrice,\n,\n")) {
+      assertThat(table(title + "id,note,price\n7,a,1")).as(title).containsExactly("a=1.0");
+    }
+  }
+
+  @Test
+  void refusesAHeaderBelowLinesThatBecameItems() throws Exception {
+    RecordLines lines = new RecordLines(model("text:BYTES[-1]"), Map.of());
+    assertThat(lines.readCsv(1, "Text".getBytes(UTF_8), CallMemory.hold())).isNull();
+    assertThat(lines.readCsv(2, "May, June".getBytes(UTF_8), CallMemory.hold())).isNotNull();
+
+    assertThatThrownBy(() -> lines.readCsv(3, "id,text".getBytes(UTF_8), CallMemory.hold()))
+        .hasMessageContaining("remove the title");
+  }
+
+  @Test
+  void refusesARowThatLostACell() {
+    assertThatThrownBy(() -> table("note,price,stock\na,7"))
+        .hasMessageStartingWith("the row has 2 cells, but the header has 3");
+  }
+
+  @Test
   void refusesATableThatItCouldMisread() {
     assertThatThrownBy(() -> table("note;price\na;1,234"))
         .hasMessageStartingWith("price '1,234' may have decimals or thousands");
