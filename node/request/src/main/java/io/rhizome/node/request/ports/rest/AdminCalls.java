@@ -198,11 +198,6 @@ public final class AdminCalls {
   }
 
   static ServingError errorOf(Status status) {
-    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      return new ServingError(
-          ErrorCode.UNSUITABLE,
-          "that node runs an older release; upgrade it, or use the rhizome command");
-    }
     ErrorCode code =
         switch (status.getCode()) {
           case INVALID_ARGUMENT -> ErrorCode.INVALID;
