@@ -9,7 +9,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** Textual encoding of keys and certificates (RFC 7468). */
+/**
+ * Textual encoding of keys and certificates (RFC 7468). Bouncy Castle's reader is not used, because
+ * it misses the blocks of a file that has a byte order mark, indentation or only one line.
+ */
 public final class Pem {
   private static final int LINE = 64;
 

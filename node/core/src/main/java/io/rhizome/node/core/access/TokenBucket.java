@@ -3,7 +3,10 @@ package io.rhizome.node.core.access;
 
 import org.jspecify.annotations.Nullable;
 
-/** A token bucket that refills at a constant rate. Not thread-safe. */
+/**
+ * A token bucket that refills at a constant rate. Bucket4j is not used, because it refuses a rate
+ * of 0 and the largest rate that the schema allows. Not thread-safe.
+ */
 final class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
 

@@ -24,7 +24,8 @@ import java.util.Deque;
  * </pre>
  *
  * <p>If a stream reports a count several times, the largest value is used. The reader keeps a few
- * dozen bytes, and accepts any input: it does not validate JSON. Not thread-safe.
+ * dozen bytes, and accepts any input: it does not validate JSON. Jackson's non-blocking parser is
+ * not used, because it takes about four times as long for an event. Not thread-safe.
  */
 public final class TokenReader {
   /** Longer than any name that is looked for, so that a truncated name matches none. */

@@ -11,7 +11,8 @@ import java.util.Set;
 
 /**
  * Reads a bitmap of Windows or OS/2. ImageIO's reader would also decode embedded files and colour
- * profiles, whose sizes the header does not bound.
+ * profiles, whose sizes the header does not bound. It also refuses some ordinary files, or reads
+ * them differently from Pillow.
  */
 final class BmpFile {
   /** The position of the second header, which begins with its size. */

@@ -13,7 +13,8 @@ import java.util.Arrays;
 
 /**
  * Reads the first frame of a GIF. ImageIO's reader would not place the frame on its canvas, and
- * would not report missing pixels.
+ * would not report missing pixels. It also refuses some ordinary files, or reads them differently
+ * from Pillow.
  */
 final class GifFile {
   private static final int SIGNATURE_BYTES = 6;
