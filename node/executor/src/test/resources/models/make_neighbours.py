@@ -40,5 +40,19 @@ for name, model in {
     regresses = isinstance(model, KNeighborsRegressor)
     values = model.predict(rows) if regresses else model.predict_proba(rows)[:, 1]
     answers[name] = numpy.round(values, 6).tolist()
+
+# No tie decides any of these rows: Unix times of one point a minute, and twins of points on a grid.
+times = numpy.column_stack([1.7e9 + 60 * numpy.arange(120), numpy.zeros(120)])
+grid = numpy.unique(random.integers(0, 12, (90, 2)), axis=0).astype(float)
+for name, model, known, asked in [
+    ("times", KNeighborsRegressor(5), times, times[::4] + numpy.array([17, 0])),
+    ("twins", KNeighborsRegressor(3, weights="distance"), grid, grid),
+]:
+    samples.write_text(f"x0,x1\n{known[0, 0] + 0.01},0.37\n", encoding="utf-8")
+    job = jobs.Job(work, work / name, True, True, samples)
+    estimators.Conversion(job, model.fit(known, random.integers(0, 10, len(known)) / 10)).run()
+    shutil.copy(job.onnx_file, HERE / "neighbours" / f"{name}.onnx")
+    answers[f"{name} rows"] = asked.tolist()
+    answers[name] = numpy.round(model.predict(asked), 6).tolist()
 (HERE / "neighbours" / "answers.json").write_text(json.dumps(answers) + "\n", encoding="utf-8")
 shutil.rmtree(work)

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds the check for tied neighbours to a converted model that lacks it, as those of releases 0.5
  * and 0.6 do. The check is that of {@code formulas.py}, and fails in the same way. A graph does not
- * tell how scikit-learn searched, so the margins cover each of its methods.
+ * tell how scikit-learn searched, so the margins are those of its default, {@code
+ * algorithm="auto"}.
  *
  * <p>The field numbers are those of {@code onnx.proto}. Not thread-safe.
  */
@@ -58,7 +59,11 @@ final class OnnxTies {
   /** The relative error of a difference of two inputs that were rounded to 32 bits. */
   private static final float INPUT_ERROR_32 = 5e-7f;
 
+  /** scikit-learn searches a tree only if the points have at most this many columns. */
+  private static final int MAX_TREE_COLUMNS = 15;
+
   // The positions of nodes in the Euclidean search of release 0.6, from its first TopK.
+  private static final int TO_POINTS = 3;
   private static final int TO_NEAREST = 8;
   private static final int TO_TARGETS = 10;
 
@@ -125,18 +130,38 @@ final class OnnxTies {
     String squares = nodes.get(at).inputs().get(0);
     String squaresFromCentre = inputOf(squares, 1);
     String rows = inputOf(inputOf(squaresFromCentre, 0), 0);
-    Search search = new Search(squares, nodes.get(at + TO_NEAREST).inputs().get(1));
-    String size = apply("Add", squaresFromCentre, sum(apply("Mul", rows, rows)));
+    Node nearest = nodes.get(at + TO_NEAREST);
+    Search search = new Search(squares, nearest.inputs().get(1));
+    // The brute search subtracts squares of the numbers themselves, and a tree does not.
+    String isBrute = searchesByBruteForce(nodes.get(at + TO_POINTS).inputs().get(0), search.count);
+    String ofSearch =
+        apply(
+            "Add",
+            apply("Mul", doubles(isBrute), sum(apply("Mul", rows, rows))),
+            search.scaleOfSquares(rows));
+    String size = apply("Add", squaresFromCentre, ofSearch);
     String margin = times(apply("Add", size, search.last), ERROR_64);
     // The values of the steps that skl2onnx has translated in 32 bits have this prefix.
     boolean rounds =
         nodes.subList(0, at).stream().anyMatch(node -> node.outputs().get(0).startsWith("/part"));
+    boolean weighs = nodes.get(at + TO_TARGETS + 1).operator().equals("GatherElements");
     search.check(
         rounds ? apply("Add", margin, search.errorIn32Bits(rows, true)) : margin,
-        codes(nodes.get(at + TO_TARGETS).inputs().get(0), 0));
-    if (nodes.get(at + TO_TARGETS + 1).operator().equals("GatherElements")) {
+        codes(nodes.get(at + TO_TARGETS).inputs().get(0), 0),
+        weighs ? nearest : null);
+    if (weighs) {
       checkClassWeights(at, rounds ? ERROR_32 : ERROR_64);
     }
+  }
+
+  /** Repeats the choice of scikit-learn: for many columns, or for half of all points. */
+  private String searchesByBruteForce(String points, String count) {
+    String shape = apply("Shape", points);
+    String half = apply("Div", apply("Gather", shape, index(0)), index(2));
+    return apply(
+        "Or",
+        apply("Greater", apply("Gather", shape, index(1)), index(MAX_TREE_COLUMNS)),
+        apply("Not", apply("Less", count, half)));
   }
 
   /** Checks a TopK of distances, which a Scan computes, or for the cosine a MatMul. */
@@ -163,7 +188,8 @@ final class OnnxTies {
         readerOf(topK.outputs().get(1), "Flatten")
             .flatMap(flat -> readerOf(flat.outputs().get(0), "ArrayFeatureExtractor"))
             .map(targets -> codes(targets.inputs().get(0), -1))
-            .orElse(null));
+            .orElse(null),
+        null);
     if (nodes.stream().anyMatch(node -> node.inputs().contains(topK.outputs().get(0)))) {
       checkClassWeights(at, ERROR_32);
     }
@@ -184,10 +210,13 @@ final class OnnxTies {
       lastPlace = apply("Gather", whole("axis", 1), nearest.get(1), index(-1));
     }
 
+    /** Returns the factor by which a relative error of the inputs moves a squared distance. */
+    String scaleOfSquares(String rows) {
+      return times(apply("Mul", sum(apply("Abs", rows)), apply("Sqrt", apply("Abs", last))), 2);
+    }
+
     String errorIn32Bits(String rows, boolean areSquares) {
-      String size = sum(apply("Abs", rows));
-      String scale =
-          areSquares ? times(apply("Mul", size, apply("Sqrt", apply("Abs", last))), 2) : size;
+      String scale = areSquares ? scaleOfSquares(rows) : sum(apply("Abs", rows));
       return apply("Add", times(scale, INPUT_ERROR_32), times(last, ERROR_32));
     }
 
@@ -196,8 +225,9 @@ final class OnnxTies {
      * NaN, which counts as a tie.
      *
      * @param codes the number of each point's target; null if each tie matters
+     * @param weighing the TopK whose distances weigh the neighbours; null if a twin excuses no tie
      */
-    void check(String margin, @Nullable String codes) {
+    void check(String margin, @Nullable String codes, @Nullable Node weighing) {
       String gaps = apply("Sub", distances, last);
       String inReach = apply("Not", apply("Greater", gaps, margin));
       String areTied = apply("Greater", sum(doubles(inReach)), doubles(count));
@@ -206,6 +236,13 @@ final class OnnxTies {
         String areAlike = apply("Equal", codes, apply("Gather", codes, lastPlace));
         String rivals = sum(doubles(apply("Not", apply("Or", areApart, areAlike))));
         areTied = apply("And", areTied, apply("Greater", rivals, real(0)));
+      }
+      if (weighing != null) {
+        // A point at no distance outweighs all others, so their tie decides nothing.
+        String first = apply("Gather", whole("axis", 1), weighing.outputs().get(0), index(0));
+        String hasTwin = apply("Not", apply("Greater", first, real(0)));
+        String isOutweighed = apply("And", hasTwin, apply("Greater", last, margin));
+        areTied = apply("And", areTied, apply("Not", isOutweighed));
       }
       refuse(areTied);
     }

@@ -47,6 +47,30 @@ class OnnxTiesTest {
     return infer(executor, request(id("m"), input));
   }
 
+  /** Loads a model, and returns the answers of all. */
+  private JsonNode load(String name, String output) throws Exception {
+    await(
+        executor.load(
+            id("m"),
+            ModelFixtures.manifest("onnx", name + ".onnx", "X:FP64[-1,2]", output),
+            FOLDER,
+            Device.CPU));
+    return new ObjectMapper().readTree(FOLDER.resolve("answers.json").toFile());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"times", "twins"})
+  void aRowThatNoTieDecidesIsAnswered(String name) throws Exception {
+    JsonNode answers = load(name, "prediction:FP32[-1,1]");
+    JsonNode rows = answers.required(name + " rows");
+
+    for (int i = 0; i < rows.size(); i++) {
+      assertThat(TensorNumbers.of(ask(rows.get(i)).outputs().get(0)).get(0).doubleValue())
+          .as("row %s", rows.get(i))
+          .isCloseTo(answers.path(name).get(i).asDouble(), within(1e-4));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "plain, 'probabilities:FP32[-1,2]', 1",
@@ -56,14 +80,8 @@ class OnnxTiesTest {
   })
   void aRowGetsTheOriginalsAnswerOrAnErrorThatNamesIt(String name, String output, int column)
       throws Exception {
-    JsonNode answers = new ObjectMapper().readTree(FOLDER.resolve("answers.json").toFile());
+    JsonNode answers = load(name, output);
     JsonNode rows = answers.path("rows");
-    await(
-        executor.load(
-            id("m"),
-            ModelFixtures.manifest("onnx", name + ".onnx", "X:FP64[-1,2]", output),
-            FOLDER,
-            Device.CPU));
     List<JsonNode> answered = new ArrayList<>();
     List<JsonNode> refused = new ArrayList<>();
 
