@@ -15,8 +15,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -51,6 +53,9 @@ public final class NameVersions {
 
   private static final String OUT_OF_SERVICE = "OUT";
 
+  /** The end of a service that goes on. It is later than any step. */
+  private static final long IN_SERVICE = Long.MAX_VALUE;
+
   private final Register register;
   private final Supplier<Map<String, Copies>> copies;
   private final LongSupplier nanoClock;
@@ -69,10 +74,15 @@ public final class NameVersions {
 
   private volatile VectorCheck vectors = (model, one, other) -> false;
 
+  private volatile Function<String, Map<String, List<Long>>> aliases = model -> Map.of();
+
   /** Compares two versions of a model by what is known already. Does not block. */
   public interface VectorCheck {
     boolean mayDiffer(String model, long one, long other);
   }
+
+  /** A name that keeps its version after a load, because it would get other vectors. */
+  public record KeptName(String name, long version, boolean isAlias) {}
 
   /** The copies that an operator's unload ends. */
   public enum Reach {
@@ -120,6 +130,11 @@ public final class NameVersions {
   /** Sets the check for moves after a load or an unload, which can no longer be refused. */
   public void checkVectorsBy(VectorCheck check) {
     vectors = check;
+  }
+
+  /** Sets the source of a model's aliases, each with the versions among which it chooses. */
+  public void findAliasesBy(Function<String, Map<String, List<Long>>> source) {
+    aliases = source;
   }
 
   /** True if a node, present or not, has another version than the {@link #used} one. */
@@ -192,39 +207,58 @@ public final class NameVersions {
 
   /**
    * Chooses among the versions that a {@code Model} document lists: the name's version, or else the
-   * nearest that no operator has taken out of service, an older one first. Copies do not count.
+   * nearest that no operator has taken out of service, an older one first. If all are out of
+   * service, it stays with the last. Copies do not count.
    *
    * @param version that of {@link #used} or {@link #decided}
    */
   public long among(String model, long version, Collection<Long> listed) {
-    return among(model, version, listed, each -> isTakenOut(model, each));
+    return among(model, version, listed, each -> serviceEnd(model, each));
   }
 
-  private long among(String model, long version, Collection<Long> listed, Predicate<Long> isOut) {
+  private long among(
+      String model, long version, Collection<Long> listed, LongUnaryOperator serviceEnd) {
     if (listed.contains(version)) {
       return version;
     }
     NavigableSet<Long> choices = new TreeSet<>(listed);
     long newest = latest(model).era();
-    Predicate<Long> unusable = each -> each > newest || isOut.test(each);
-    if (!choices.stream().allMatch(unusable)) {
-      choices.removeIf(unusable);
-    }
+    LongUnaryOperator rank = each -> each > newest ? -1 : serviceEnd.applyAsLong(each);
+    long best = choices.stream().mapToLong(rank::applyAsLong).max().orElseThrow();
+    choices.removeIf(each -> rank.applyAsLong(each) < best);
     return Objects.requireNonNullElse(choices.floor(version), choices.first());
   }
 
-  private boolean isTakenOut(String model, long version) {
+  /** Returns the step at which a version left service, or {@link #IN_SERVICE}. */
+  private long serviceEnd(String model, long version) {
     Decision last = register.get(Decision.Kind.SERVICE, model + "/" + version);
-    return last != null && last.value().equals(OUT_OF_SERVICE);
+    return last != null && last.value().equals(OUT_OF_SERVICE)
+        ? Math.min(last.step(), IN_SERVICE - 1)
+        : IN_SERVICE;
   }
 
-  /** Returns true if this changes the version's state. */
-  private boolean setTakenOut(String model, long version, boolean out) {
-    boolean changes = isTakenOut(model, version) != out;
-    if (changes) {
-      register.decide(Decision.Kind.SERVICE, model + "/" + version, out ? OUT_OF_SERVICE : "IN");
+  /** Returns a step after those of all versions of a model, which orders their unloads. */
+  private long nextServiceStep(String model) {
+    return 1
+        + register.all().stream()
+            .filter(each -> each.key().kind() == Decision.Kind.SERVICE)
+            .filter(each -> each.key().model().equals(model) && each.step() < IN_SERVICE - 1)
+            .mapToLong(Decision::step)
+            .max()
+            .orElse(0);
+  }
+
+  /** Returns true if the version was in service. */
+  private boolean takeOut(String model, long version, long step) {
+    Decision.Key key = new Decision.Key(Decision.Kind.SERVICE, model + "/" + version);
+    return serviceEnd(model, version) == IN_SERVICE
+        && register.merge(new Decision(key, 0, step, OUT_OF_SERVICE));
+  }
+
+  private void putInService(String model, long version) {
+    if (serviceEnd(model, version) != IN_SERVICE) {
+      register.decide(Decision.Kind.SERVICE, model + "/" + version, "IN");
     }
-    return changes;
   }
 
   /** Returns the version that a rollout last gave all of this site's requests; 0 for none. */
@@ -244,7 +278,9 @@ public final class NameVersions {
   public synchronized void onPushed(String model, long version) {
     Copies held = copiesOf(model);
     adopt(model, held.where(copy -> copy.version() != version));
-    setTakenOut(model, version, false);
+    if (findSpoiledAlias(model, version, decided(model)).isEmpty()) {
+      putInService(model, version);
+    }
     VersionEntry current = entry(Decision.Kind.VERSION, model);
     VersionEntry waiting = waitingPush(model);
     long oldCopies = held.where(Copy::present).count(current.version());
@@ -273,25 +309,51 @@ public final class NameVersions {
   }
 
   /**
-   * Takes an operator's load. It moves only a name whose version is out of service.
+   * Takes an operator's load. It moves only a name whose version is out of service. If it would
+   * give an alias other vectors, it changes nothing.
    *
-   * @return false if the name stays only because this version may give other vectors
+   * @return the alias or name that stays only because this version may give other vectors
    */
-  public synchronized boolean onLoaded(String model, long version) {
+  public synchronized Optional<KeptName> onLoaded(String model, long version) {
     Copies held = copiesOf(model);
     VersionEntry current = entry(Decision.Kind.VERSION, model);
-    setTakenOut(model, version, false);
     boolean vacant = isOutOfService(current, held);
     boolean spoils =
         vacant
             && version != current.version()
             && !isLost(current, held)
             && vectors.mayDiffer(model, current.version(), version);
-    if (vacant && !spoils) {
+    boolean moves = vacant && !spoils;
+    Optional<KeptName> alias =
+        findSpoiledAlias(model, version, moves ? version : current.version());
+    if (alias.isPresent()) {
+      return alias;
+    }
+    putInService(model, version);
+    if (moves) {
       decide(model, version, Mark.PLAIN);
     }
     settle(model, held, false);
-    return !spoils;
+    return spoils ? Optional.of(new KeptName(model, current.version(), false)) : Optional.empty();
+  }
+
+  /**
+   * Finds an alias that may get other vectors if a version returns to service.
+   *
+   * @param next the version that the model's own name then has
+   */
+  private Optional<KeptName> findSpoiledAlias(String model, long returning, long next) {
+    LongUnaryOperator serviceEnd = each -> each == returning ? IN_SERVICE : serviceEnd(model, each);
+    for (Map.Entry<String, List<Long>> alias : aliases.apply(model).entrySet()) {
+      long before = among(model, decided(model), alias.getValue());
+      long after = among(model, next, alias.getValue(), serviceEnd);
+      if (after != before
+          && copiesOf(model).has(before, copy -> true)
+          && vectors.mayDiffer(model, before, after)) {
+        return Optional.of(new KeptName(alias.getKey(), before, true));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the version to which {@link #onUnloading} would move a name; 0 for none. */
@@ -307,9 +369,14 @@ public final class NameVersions {
       String model, Collection<Long> listed, Set<Long> versions, Reach reach) {
     long next = successor(model, versions, reach);
     Unloading unloading = plan(model, copiesOf(model), versions, reach);
-    Predicate<Long> isOut = each -> unloading.takesOut(each) || isTakenOut(model, each);
-    long after = among(model, next == 0 ? decided(model) : next, listed, isOut);
-    return after == among(model, decided(model), listed) || isOut.test(after) ? 0 : after;
+    long step = nextServiceStep(model);
+    LongUnaryOperator serviceEnd =
+        each -> Math.min(serviceEnd(model, each), unloading.takesOut(each) ? step : IN_SERVICE);
+    long after = among(model, next == 0 ? decided(model) : next, listed, serviceEnd);
+    return after == among(model, decided(model), listed)
+            || serviceEnd.applyAsLong(after) != IN_SERVICE
+        ? 0
+        : after;
   }
 
   /**
@@ -325,9 +392,10 @@ public final class NameVersions {
     VersionEntry before = latest(model);
     Unloading unloading = plan(model, held, versions, reach);
     boolean lacksHolder = false;
+    long step = nextServiceStep(model);
     for (long version : unloading.versions()) {
       if (version > 0 && version <= before.era() && unloading.takesOut(version)) {
-        lacksHolder |= setTakenOut(model, version, true) && !held.has(version, Copy::present);
+        lacksHolder |= takeOut(model, version, step) && !held.has(version, Copy::present);
       }
     }
     withdraw(model, unloading, reach, unloading.successor());
@@ -385,7 +453,7 @@ public final class NameVersions {
       return;
     }
     register.merge(verdict);
-    setTakenOut(model, winner, false);
+    putInService(model, winner);
     long waiting = waiting(model);
     if (current == loser || current < winner) {
       decide(model, winner, Mark.PLAIN);

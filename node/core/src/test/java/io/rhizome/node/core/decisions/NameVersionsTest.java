@@ -12,9 +12,12 @@ import io.rhizome.node.keys.NodeRights;
 import io.rhizome.store.state.StateDirectory;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NameVersionsTest {
   private final SimulatedMesh mesh = new SimulatedMesh("office", "office", "office", "ship");
@@ -371,6 +374,47 @@ class NameVersionsTest {
     }
   }
 
+  /** The alias lists two versions with other vectors, and the model's own name has a third. */
+  private List<Long> aliasOfTwoEmbedders() {
+    pushTwoVersions();
+    third.push(3);
+    mesh.settle();
+    List<Long> listed = List.of(1L, 2L);
+    first.versions.checkVectorsBy((model, one, other) -> true);
+    first.versions.findAliasesBy(model -> Map.of("search", listed));
+    return listed;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1"})
+  void anAliasWithoutAVersionInServiceTakesBackOnlyItsLast(long earlier, long last) {
+    List<Long> listed = aliasOfTwoEmbedders();
+    first.unload(earlier, Reach.ALL_NODES);
+    first.unload(last, Reach.ALL_NODES);
+    mesh.settle();
+
+    assertThat(first.versions.onLoaded(MODEL, earlier))
+        .contains(new NameVersions.KeptName("search", last, true));
+    assertThat(first.versions.among(MODEL, 3, listed)).isEqualTo(last);
+    assertThat(first.versions.onLoaded(MODEL, last)).isEmpty();
+    assertThat(first.versions.among(MODEL, 3, listed)).isEqualTo(last);
+  }
+
+  @Test
+  void aReplacedVersionGetsItsAliasBackOnlyWithTheSameVectors() {
+    List<Long> listed = aliasOfTwoEmbedders();
+    first.unload(2, Reach.ALL_NODES);
+    mesh.settle();
+
+    assertThat(first.versions.onLoaded(MODEL, 2)).isPresent();
+    first.versions.onPushed(MODEL, 2);
+    assertThat(first.versions.among(MODEL, 3, listed)).isEqualTo(1);
+
+    first.versions.checkVectorsBy((model, one, other) -> false);
+    assertThat(first.versions.onLoaded(MODEL, 2)).isEmpty();
+    assertThat(first.versions.among(MODEL, 3, listed)).isEqualTo(2);
+  }
+
   @Test
   void aLoadGivesAWithdrawnNameNoOtherVectors() {
     pushTwoVersions();
@@ -381,7 +425,8 @@ class NameVersionsTest {
     first.versions.checkVectorsBy((model, one, other) -> true);
 
     first.set(1, Use.ACTIVE);
-    assertThat(first.versions.onLoaded(MODEL, 1)).isFalse();
+    assertThat(first.versions.onLoaded(MODEL, 1))
+        .contains(new NameVersions.KeptName(MODEL, 2, false));
 
     assertAllUse(2);
     assertThat(first.versions.successor(MODEL, Set.of(2L), Reach.ALL_NODES)).isEqualTo(1);

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -75,6 +76,7 @@ public final class VersionsFeature implements Feature {
     copies = new KnownCopies(node, placement::hasStandbys);
     versions = new NameVersions(node.decisions().register(), copies, node.runtime()::nanos);
     versions.checkVectorsBy(vectors::mayDiffer);
+    versions.findAliasesBy(vectors::aliasesOf);
     driver = node.shutdown().add(node.runtime().rounds("versions", new Rounds()));
     node.names().decideBy(versions, node.decisions()::heard);
     node.models().setActs(new Acts());
@@ -233,15 +235,24 @@ public final class VersionsFeature implements Feature {
 
     @Override
     public void onLoaded(String model, long version) {
-      boolean fits = versions.onLoaded(model, version);
+      Optional<NameVersions.KeptName> kept = versions.onLoaded(model, version);
       node.decisions().saved().join();
-      if (!fits) {
+      if (kept.isPresent()) {
         throw new CompletionException(
             new ModelException(
-                ModelException.Code.CONFLICT,
-                "%1$s:%2$d is loaded, but does not get the name: it may give other vectors than %1$s:%3$d, which would spoil a search index. Ask for '%1$s:%2$d'; or run `rhizome model unload %1$s --version %3$d --replace-vectors`, and build the index again"
-                    .formatted(model, version, versions.decided(model))));
+                ModelException.Code.CONFLICT, describeConflict(model, version, kept.get())));
       }
+    }
+
+    private static String describeConflict(String model, long loaded, NameVersions.KeptName kept) {
+      String remedy =
+          kept.isAlias()
+              ? "list only version %d in the Model '%s', apply it with `rhizome policy apply -f FILE --replace-vectors`, load the version again"
+                  .formatted(loaded, kept.name())
+              : "run `rhizome model unload %s --version %d --replace-vectors`"
+                  .formatted(model, kept.version());
+      return "%1$s:%2$d is loaded, but does not get the name '%3$s': it may give other vectors than %1$s:%4$d, which would spoil a search index. Ask for '%1$s:%2$d'; or %5$s, and build the index again"
+          .formatted(model, loaded, kept.name(), kept.version(), remedy);
     }
 
     @Override

@@ -77,14 +77,17 @@ final class Fingerprints {
         .map(Digest::parse);
   }
 
+  Manifest manifestOf(String model, long version) throws ModelException {
+    return await(
+        node.served().manifestOf(new ModelNames.Target(model, version)),
+        MANIFEST_LIMIT,
+        model + ":" + version);
+  }
+
   private Vectors find(String model, long version, String label) {
     Manifest manifest;
     try {
-      manifest =
-          await(
-              node.served().manifestOf(new ModelNames.Target(model, version)),
-              MANIFEST_LIMIT,
-              label);
+      manifest = manifestOf(model, version);
     } catch (ModelException e) {
       return new Vectors(label, null, null, String.valueOf(e.getMessage()));
     }

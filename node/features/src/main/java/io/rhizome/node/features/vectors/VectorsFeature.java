@@ -155,11 +155,7 @@ public final class VectorsFeature implements Feature {
   public CompletableFuture<Void> checkUnload(
       String model, long next, ToLongFunction<List<Long>> nextAmong) {
     Map<String, Long> moves = new TreeMap<>(Map.of(model, next));
-    for (VersionChoice choice : storedChoices()) {
-      if (choice.model().equals(model) && !choice.splits() && choice.versions().size() > 1) {
-        moves.put(choice.document().name(), nextAmong.applyAsLong(choice.versions()));
-      }
-    }
+    aliasesOf(model).forEach((alias, listed) -> moves.put(alias, nextAmong.applyAsLong(listed)));
     moves.values().removeIf(version -> version == 0);
     return moves.isEmpty()
         ? CompletableFuture.completedFuture(null)
@@ -171,6 +167,17 @@ public final class VectorsFeature implements Feature {
             });
   }
 
+  /** Returns the aliases that choose one of several versions of a model. Does not block. */
+  public Map<String, List<Long>> aliasesOf(String model) {
+    Map<String, List<Long>> aliases = new TreeMap<>();
+    for (VersionChoice choice : storedChoices()) {
+      if (choice.model().equals(model) && !choice.splits() && choice.versions().size() > 1) {
+        aliases.put(choice.document().name(), choice.versions());
+      }
+    }
+    return aliases;
+  }
+
   /** Compares two versions by their recorded fingerprints alone. Does not block. */
   public boolean mayDiffer(String model, long one, long other) {
     return fingerprints.known(model, one).objectionTo(fingerprints.known(model, other)).isPresent();
@@ -179,6 +186,16 @@ public final class VectorsFeature implements Feature {
   /** Returns the recorded fingerprint of a version. Does not block. */
   public Optional<VectorFingerprint> fingerprintOf(String model, long version) {
     return Optional.ofNullable(fingerprints.known(model, version).fingerprint());
+  }
+
+  /** Returns true if a version is known to be no embedder of texts or images. Blocks. */
+  public boolean isExempt(String model, long version) {
+    try {
+      return !VectorProbe.embeds(fingerprints.manifestOf(model, version));
+    } catch (ModelException e) {
+      log.debug("{}:{} counts as an embedder: {}", model, version, e.getMessage());
+      return false;
+    }
   }
 
   private interface Check {
