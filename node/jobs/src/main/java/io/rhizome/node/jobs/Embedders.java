@@ -3,7 +3,7 @@ package io.rhizome.node.jobs;
 
 import java.util.Optional;
 
-/** The port that tells which vectors an answer holds. Thread-safe; does not block. */
+/** The port that tells which vectors an answer holds. Thread-safe; may block. */
 public interface Embedders {
   /**
    * Describes the embedder that gave an encoded {@code ModelInferResponse}, in one line without a

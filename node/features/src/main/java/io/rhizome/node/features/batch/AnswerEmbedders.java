@@ -12,21 +12,29 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Describes an answer's embedder by its label, such as {@code minilm:2}, a space, and its
  * fingerprint if that is known. Two embedders fit if their fingerprints match. Without both
- * fingerprints, their labels must be equal.
+ * fingerprints, their labels must be equal. A fingerprint that was recorded later counts too.
  *
  * @param stored returns the fingerprint of a stored model's version
+ * @param exempt tests whether a version's vectors are never compared, as it takes tensors; may
+ *     block
  */
-record AnswerEmbedders(BiFunction<String, Long, Optional<VectorFingerprint>> stored)
+record AnswerEmbedders(
+    BiFunction<String, Long, Optional<VectorFingerprint>> stored, BiPredicate<String, Long> exempt)
     implements Embedders {
   /** The parameter that marks a batch line's vectors. It holds an engine's fingerprint, if any. */
   static final String PARAMETER = "rhizome_vectors";
 
   private static final Set<String> OUTPUTS =
       Set.of(TaskOutputs.EMBEDDING, TaskOutputs.RAW_EMBEDDING);
+
+  private static final Pattern STORED_LABEL = Pattern.compile("(.+):(\\d{1,18})");
 
   @Override
   public Optional<String> of(byte[] answer) {
@@ -48,14 +56,9 @@ record AnswerEmbedders(BiFunction<String, Long, Optional<VectorFingerprint>> sto
         response
             .getParametersOrDefault(PARAMETER, InferParameter.getDefaultInstance())
             .getStringParam();
-    Optional<VectorFingerprint> vectors =
-        model.version().matches("\\d{1,18}") && told.isEmpty()
-            ? stored.apply(model.name(), Long.parseLong(model.version()))
-            : VectorFingerprint.parse(told);
+    String label = model.toString().replaceAll("[\\s,]", "_");
     return Optional.of(
-        model.toString().replaceAll("[\\s,]", "_")
-            + " "
-            + vectors.map(VectorFingerprint::toText).orElse(""));
+        label + " " + vectorsOf(label + " " + told).map(VectorFingerprint::toText).orElse(""));
   }
 
   @Override
@@ -63,7 +66,10 @@ record AnswerEmbedders(BiFunction<String, Long, Optional<VectorFingerprint>> sto
     boolean fits =
         vectorsOf(first)
             .flatMap(kept -> vectorsOf(other).map(kept::matches))
-            .orElseGet(() -> labelOf(first).equals(labelOf(other)));
+            .orElseGet(
+                () ->
+                    labelOf(first).equals(labelOf(other))
+                        || lookUp(other, exempt::test).orElse(false));
     return fits
         ? Optional.empty()
         : Optional.of(
@@ -75,7 +81,16 @@ record AnswerEmbedders(BiFunction<String, Long, Optional<VectorFingerprint>> sto
     return embedder.split(" ", 2)[0];
   }
 
-  private static Optional<VectorFingerprint> vectorsOf(String embedder) {
-    return VectorFingerprint.parse(embedder.substring(embedder.indexOf(' ') + 1));
+  private Optional<VectorFingerprint> vectorsOf(String embedder) {
+    return VectorFingerprint.parse(embedder.substring(embedder.indexOf(' ') + 1))
+        .or(() -> lookUp(embedder, stored).flatMap(recorded -> recorded));
+  }
+
+  /** Asks about the model and version in an embedder's label; empty if it names no version. */
+  private static <T> Optional<T> lookUp(String embedder, BiFunction<String, Long, T> source) {
+    Matcher label = STORED_LABEL.matcher(labelOf(embedder));
+    return label.matches()
+        ? Optional.of(source.apply(label.group(1), Long.parseLong(label.group(2))))
+        : Optional.empty();
   }
 }

@@ -135,6 +135,7 @@ public final class JobsFeature implements Feature {
         () -> PreviousExpiry.keepsAll(journal, Instant.ofEpochMilli(node.runtime().wallMillis()));
     SiteClock clock =
         new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
+    AnswerEmbedders embedders = new AnswerEmbedders(vectors::fingerprintOf, vectors::isExempt);
     this.site =
         new IgniteSite(
             new SiteNode(
@@ -148,7 +149,8 @@ public final class JobsFeature implements Feature {
                 limits.forced(),
                 limits.forgetNodeAfter(),
                 peer -> node.enrolled().current().revoked(NodeId.parse(peer)).isPresent(),
-                clock::isPast),
+                clock::isPast,
+                embedders),
             IsolatedIgnite::new,
             node.runtime()::nanos,
             timer);
@@ -194,15 +196,7 @@ public final class JobsFeature implements Feature {
         new MeshMarket(
             node, name, sites.accounts(), offers, rights, copies, samples, quoteService, items);
     JobContext context =
-        new JobContext(
-            self,
-            site,
-            journal,
-            peers,
-            clock,
-            copying,
-            market,
-            new AnswerEmbedders(vectors::fingerprintOf));
+        new JobContext(self, site, journal, peers, clock, copying, market, embedders);
     this.lateJobs = () -> LateJobs.problem(name, context.courses().late());
     this.unwrittenSummary =
         () ->

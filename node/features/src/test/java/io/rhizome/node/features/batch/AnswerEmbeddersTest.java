@@ -25,7 +25,8 @@ class AnswerEmbeddersTest {
       new HashMap<>(Map.of("m:1", ACROSS, "m:2", NEARLY_ACROSS, "m:3", UP, "other:1", UP));
   private final AnswerEmbedders embedders =
       new AnswerEmbedders(
-          (model, version) -> Optional.ofNullable(recorded.get(model + ":" + version)));
+          (model, version) -> Optional.ofNullable(recorded.get(model + ":" + version)),
+          (model, version) -> model.equals("tensors"));
 
   private static VectorFingerprint vectors(float... vector) {
     return VectorFingerprint.of(Collections.nCopies(VectorFingerprint.TEXTS.size(), vector));
@@ -77,6 +78,21 @@ class AnswerEmbeddersTest {
     assertThat(embedders.objection(first, stored("m", 9))).isPresent();
     recorded.put("m:8", UP);
     assertThat(embedders.objection(first, stored("m", 8))).isEmpty();
+  }
+
+  @Test
+  void aFingerprintThatWasRecordedAfterTheFirstResultCounts() {
+    recorded.remove("m:1");
+    String first = stored("m", 1);
+    recorded.put("m:1", ACROSS);
+
+    assertThat(embedders.objection(first, stored("m", 2))).as("another precision").isEmpty();
+    assertThat(embedders.objection(first, stored("m", 3))).isPresent();
+  }
+
+  @Test
+  void modelsThatTakeTensorsAreNotCompared() {
+    assertThat(embedders.objection(stored("tensors", 1), stored("tensors", 2))).isEmpty();
   }
 
   @Test

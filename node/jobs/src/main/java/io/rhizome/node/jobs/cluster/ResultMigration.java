@@ -2,6 +2,7 @@
 package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.node.jobs.Bill;
+import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
@@ -28,8 +29,8 @@ import java.util.function.Predicate;
 
 /**
  * Moves results from an abandoned store to the surviving one. The import is idempotent, and an
- * item's existing result wins. If a job has got another embedder in the surviving store, its items
- * run again there.
+ * item's existing result wins. If a job has got other vectors in the surviving store, its items run
+ * again there.
  *
  * <p>The file is a sequence of jobs. Each is followed by a marker and its round if it was cancelled
  * or retried, by a marker and its bill if it has one, by the slices that have results, and by an
@@ -107,7 +108,7 @@ final class ResultMigration {
    *
    * @param deleted tests whether a job that the store lacks was deleted from it
    */
-  static Added add(Path file, JobStore to, Predicate<Job> deleted)
+  static Added add(Path file, JobStore to, Predicate<Job> deleted, Embedders embedders)
       throws IOException, JobException {
     int slices = 0;
     List<JobId> left = new ArrayList<>();
@@ -119,7 +120,7 @@ final class ResultMigration {
             && !to.job(job.get().id()).map(JobStore.Entry::job).equals(job)) {
           skip(in);
         } else if (tryAddJob(entry, to)) {
-          slices += addParts(in, entry, to);
+          slices += addParts(in, entry, to, embedders);
         } else {
           left.add(job.get().id());
           skip(in);
@@ -152,7 +153,8 @@ final class ResultMigration {
     }
   }
 
-  private static int addParts(DataInputStream in, JobStore.Entry entry, JobStore to)
+  private static int addParts(
+      DataInputStream in, JobStore.Entry entry, JobStore to, Embedders embedders)
       throws IOException, JobException {
     Job job = entry.job();
     JobStore.Entry stored = to.job(job.id()).orElse(entry);
@@ -169,7 +171,8 @@ final class ResultMigration {
             stored.round() > entry.round() ? SliceResults.successful(results) : results,
             to);
         slices++;
-      } else if (!addBill(job, new String(content, StandardCharsets.UTF_8), stored.job(), to)) {
+      } else if (!addBill(
+          job, new String(content, StandardCharsets.UTF_8), stored.job(), to, embedders)) {
         skip(in);
         break;
       }
@@ -177,8 +180,8 @@ final class ResultMigration {
     return slices;
   }
 
-  /** Adds the bill and the embedder. Returns false if the stored job has another embedder. */
-  private static boolean addBill(Job job, String text, Job stored, JobStore to)
+  /** Adds the bill and the embedder. Returns false if the stored job has other vectors. */
+  private static boolean addBill(Job job, String text, Job stored, JobStore to, Embedders embedders)
       throws JobException {
     if (to.bills(List.of(stored)).get(0).equals(Bill.NONE)) {
       to.addToBill(stored, Bill.decode(job, text));
@@ -188,7 +191,8 @@ final class ResultMigration {
             .filter(line -> line.startsWith(EMBEDDER))
             .map(line -> line.substring(EMBEDDER.length()))
             .findFirst();
-    return embedder.isEmpty() || to.keepEmbedder(stored, embedder.get()).equals(embedder.get());
+    return embedder.isEmpty()
+        || embedders.objection(to.keepEmbedder(stored, embedder.get()), embedder.get()).isEmpty();
   }
 
   private static void skip(DataInputStream in) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.Job;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param revoked tests whether the node of a name can never return; must be thread-safe and must
  *     not block
  * @param expired tests whether a job has expired by the site's time of day
+ * @param embedders tells whether carried vectors fit those of a stored job
  */
 public record SiteNode(
     String name,
@@ -40,7 +42,8 @@ public record SiteNode(
     boolean forced,
     Duration gone,
     Predicate<String> revoked,
-    Predicate<Job> expired) {
+    Predicate<Job> expired,
+    Embedders embedders) {
   /** Returns these settings with an address that no longer follows the node's. */
   SiteNode withHost(String fixed) {
     return new SiteNode(
@@ -54,7 +57,8 @@ public record SiteNode(
         forced,
         gone,
         revoked,
-        expired);
+        expired,
+        embedders);
   }
 
   /** Returns the settings that open a store which was written under another name. */
@@ -70,6 +74,7 @@ public record SiteNode(
         forced,
         gone,
         revoked,
-        expired);
+        expired,
+        embedders);
   }
 }

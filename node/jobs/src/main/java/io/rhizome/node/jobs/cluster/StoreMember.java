@@ -386,7 +386,7 @@ final class StoreMember implements AutoCloseable {
         // The site may have deleted jobs while this node was stopped for its new key.
         Predicate<Job> deleted =
             !alone && StoreFiles.isOfFormerKey(file) ? node.expired() : job -> false;
-        ResultMigration.Added added = ResultMigration.add(file, store, deleted);
+        ResultMigration.Added added = ResultMigration.add(file, store, deleted, node.embedders());
         log.info("jobs: added the results of {} slices from before", added.slices());
         if (!added.left().isEmpty()) {
           log.warn(

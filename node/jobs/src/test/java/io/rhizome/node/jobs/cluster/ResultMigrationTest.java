@@ -15,6 +15,7 @@ import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.Usage;
 import io.rhizome.node.jobs.site.MemoryJobStore;
+import io.rhizome.node.jobs.site.TestNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,7 @@ final class ResultMigrationTest {
   private ResultMigration.Added carry() throws Exception {
     Path file = directory.resolve("carried-1");
     ResultMigration.write(from, file);
-    return ResultMigration.add(file, to, job -> false);
+    return ResultMigration.add(file, to, job -> false, TestNode.EMBEDDERS);
   }
 
   @Test
@@ -67,6 +68,18 @@ final class ResultMigrationTest {
     assertThat(to.results(FIRST.slice(0))).isEmpty();
     assertThat(to.results(SECOND.slice(0))).isEqualTo(results(SECOND));
     assertThat(to.embedder(SECOND)).contains("m:1 ");
+  }
+
+  @Test
+  void aCancelledJobKeepsTheVectorsOfAnotherEmbedderThatFits() throws Exception {
+    done(FIRST);
+    from.keepEmbedder(FIRST, "m in 8 bits");
+    from.cancel(FIRST, true);
+    to.add(FIRST);
+    to.keepEmbedder(FIRST, "m");
+
+    assertThat(carry().slices()).isOne();
+    assertThat(to.results(FIRST.slice(0))).isEqualTo(results(FIRST));
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.ignite.IgniteMember;
+import io.rhizome.node.jobs.site.TestNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -119,7 +120,8 @@ final class TestSite implements AutoCloseable {
           false,
           gone,
           revoked::contains,
-          expired::contains);
+          expired::contains,
+          TestNode.EMBEDDERS);
     }
   }
 

@@ -5,6 +5,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.site.MemoryJobStore;
+import io.rhizome.node.jobs.site.TestNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -77,7 +78,8 @@ final class VirtualSite {
               false,
               GONE,
               revoked::contains,
-              job -> false);
+              job -> false,
+              TestNode.EMBEDDERS);
       nodes.put(name, new IgniteSite(node, () -> Member::new, () -> nowNanos, (delay, task) -> {}));
     }
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rhizome.node.jobs.cluster.SiteNode;
+import io.rhizome.node.jobs.site.TestNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -85,7 +86,8 @@ final class IgniteMemberTest {
           false,
           Duration.ofMinutes(5),
           name -> false,
-          job -> false);
+          job -> false,
+          TestNode.EMBEDDERS);
     }
   }
 }

@@ -4,6 +4,7 @@ package io.rhizome.node.jobs.ignite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.jobs.cluster.SiteNode;
+import io.rhizome.node.jobs.site.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,8 @@ final class SiteSettingsTest {
             forced,
             Duration.ofMinutes(5),
             name -> false,
-            job -> false);
+            job -> false,
+            TestNode.EMBEDDERS);
     return SiteSettings.of(node, directory, false, failure -> {});
   }
 

@@ -46,8 +46,8 @@ public final class TestNode implements AutoCloseable {
   /** Bound on the jobs of a node. */
   static final long MAX_BYTES = 40 << 20;
 
-  /** An answer such as "vectors of a" holds vectors, and fits only an equal one. */
-  private static final Embedders EMBEDDERS =
+  /** An answer such as "vectors of a" holds vectors, and fits one that begins with it. */
+  public static final Embedders EMBEDDERS =
       new Embedders() {
         @Override
         public Optional<String> of(byte[] answer) {
@@ -57,7 +57,7 @@ public final class TestNode implements AutoCloseable {
 
         @Override
         public Optional<String> objection(String first, String other) {
-          return first.equals(other) ? Optional.empty() : Optional.of("the job has " + first);
+          return other.startsWith(first) ? Optional.empty() : Optional.of("the job has " + first);
         }
       };
 
