@@ -439,7 +439,7 @@ public final class PolicyCodec {
 
   private static List<Change> changes(DataInputStream in) throws IOException {
     List<Change> changes = new ArrayList<>();
-    for (int left = count(in, PolicyLimits.MAX_CHANGES); left > 0; left--) {
+    for (int left = count(in, PolicyLimits.MAX_FOUNDING_CHANGES); left > 0; left--) {
       ResourceKey key = key(in);
       long expected = in.readLong();
       changes.add(

@@ -15,6 +15,9 @@ public final class PolicyLimits {
   /** Changes of one proposal. */
   public static final int MAX_CHANGES = 64;
 
+  /** Changes of the proposal that founds a mesh, which has its protection besides. */
+  static final int MAX_FOUNDING_CHANGES = MAX_CHANGES + 1;
+
   /** Resources in all. */
   public static final int MAX_RESOURCES = 10_000;
 

@@ -38,7 +38,7 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
   /** The field {@code release} in the founding of a mesh that has no upgrade to finish. */
   public static final String FOUNDING_RELEASE = "0.7";
 
-  private static final ResourceKey FOUNDING = new ResourceKey("Founding", "mesh");
+  static final ResourceKey FOUNDING = new ResourceKey("Founding", "mesh");
 
   public PolicySnapshot {
     resources = Collections.unmodifiableSortedMap(new TreeMap<>(resources));

@@ -12,15 +12,19 @@ import java.util.List;
  * @param mesh the mesh id, which prevents replay in another mesh
  * @param basis the policy version that the author saw; the proposal is rejected once the following
  *     record is evicted
- * @param changes 1 to {@link PolicyLimits#MAX_CHANGES} changes with distinct keys
+ * @param changes 1 to {@link PolicyLimits#MAX_CHANGES} changes with distinct keys; a founding may
+ *     have one more
  */
 public record Proposal(ProposalId id, String mesh, long basis, List<Change> changes, Proof proof) {
   public Proposal {
     changes = List.copyOf(changes);
-    if (changes.isEmpty() || changes.size() > PolicyLimits.MAX_CHANGES) {
+    boolean founds =
+        proof.by() == Proof.By.NODE
+            && changes.stream().anyMatch(change -> change.key().equals(PolicySnapshot.FOUNDING));
+    int limit = founds ? PolicyLimits.MAX_FOUNDING_CHANGES : PolicyLimits.MAX_CHANGES;
+    if (changes.isEmpty() || changes.size() > limit) {
       throw new IllegalArgumentException(
-          "a proposal has 1 to %d changes, not %d"
-              .formatted(PolicyLimits.MAX_CHANGES, changes.size()));
+          "a proposal has 1 to %d changes, not %d".formatted(limit, changes.size()));
     }
     if (changes.stream().map(Change::key).distinct().count() != changes.size()) {
       throw new IllegalArgumentException("a proposal changes a resource twice");

@@ -48,8 +48,8 @@ public final class NewMeshFiles {
   private static final String LOOPBACK = "127.0.0.1";
   private static final String ANY = "0.0.0.0";
 
-  /** The first commit also holds the founding, the mesh key, the operator and the protection. */
-  private static final int MAX_NODES = PolicyLimits.MAX_CHANGES - 4;
+  /** The first commit also holds the founding, the mesh key and the operator. */
+  private static final int MAX_NODES = PolicyLimits.MAX_CHANGES - 3;
 
   private static final int MAX_SEEDS = 3;
   private static final int MAX_PORT = 65535;

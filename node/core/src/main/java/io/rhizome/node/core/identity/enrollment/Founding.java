@@ -73,15 +73,20 @@ public record Founding(String mesh, List<Change> changes) {
     return new Founding(mesh, all);
   }
 
-  /** Returns this proposal with its protection. Throws {@link ConfigException} if it is full. */
+  /**
+   * Returns this proposal with its protection. Throws {@link ConfigException} if it is full and
+   * nodes of release 0.6 may have to read it.
+   */
   public Founding protectedBy(Collection<Roster.Entry> operators) {
-    if (changes.size() == PolicyLimits.MAX_CHANGES) {
+    if (changes.size() == PolicyLimits.MAX_CHANGES && !policy().isUpgradeFinished()) {
       throw new ConfigException(
-          "a mesh is founded with at most %d resources, not %d; remove a node from the roster and let it join with a token, or remove default-placement.yaml"
+          "a roster of release 0.5 or 0.6 founds a mesh with at most %d resources, not %d; remove a node from the roster and let it join with a token, or remove default-placement.yaml"
               .formatted(PolicyLimits.MAX_CHANGES - 1, changes.size()));
     }
     String body = ProtectionBody.ofFounding(operators, changes).text();
-    return with(List.of(Change.put(PolicySnapshot.PROTECTION, body, Change.ABSENT)));
+    List<Change> all = new ArrayList<>(changes);
+    put(all, PolicySnapshot.PROTECTION, body);
+    return new Founding(mesh, all);
   }
 
   private static void put(List<Change> changes, ResourceKey key, String body) {

@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.core.identity.MeshKey;
+import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.InMemoryPolicyStore;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -51,10 +57,36 @@ class FoundingTest {
   }
 
   @Test
-  void refusesAFoundingThatHasNoRoomForItsProtection() {
+  void refusesAnEarlierFoundingThatHasNoRoomForItsProtection() {
     assertThat(of(PolicyLimits.MAX_CHANGES - 1).protectedBy(List.of()).policy().isProtected())
         .isTrue();
     assertThatThrownBy(() -> of(PolicyLimits.MAX_CHANGES).protectedBy(List.of()))
         .hasMessageContainingAll("at most 63 resources, not 64", "join with a token");
+  }
+
+  @Test
+  void aFullFirstPolicyFoundsAProtectedMeshThatAFollowerVerifies(@TempDir Path dir)
+      throws Exception {
+    Identity node = Identity.loadOrCreate(dir.resolve("node.key"));
+    MeshKey.create(dir.resolve("mesh.key"));
+    Roster roster =
+        new Roster(List.of(Roster.Entry.of("node-1", node, new TreeMap<>())), List.of());
+    Founding founding =
+        Founding.of(roster, MeshKey.load(dir.resolve("mesh.key")))
+            .with(of(PolicyLimits.MAX_CHANGES - 3).changes())
+            .protectedBy(List.of());
+    Enrollments known = Enrollments.of(founding.policy());
+    MeshVerifier verifier =
+        new MeshVerifier(founding.mesh(), () -> known, () -> 0, (sender, why) -> {});
+    MeshRules rules = new MeshRules(founding.mesh(), founding, change -> {}, () -> 0);
+
+    try (PolicyStore store = new InMemoryPolicyStore(node.nodeId(), rules, verifier, () -> 0)) {
+      store.propose(founding.proposal(node, 0, new Random(1))).toCompletableFuture().join();
+      PolicyImage received = PolicyCodec.image(PolicyCodec.encode(store.image()));
+
+      verifier.checkReceived(PolicyImage.EMPTY, received);
+      assertThat(received.snapshot().isProtected()).isTrue();
+      assertThat(received.snapshot().resources()).hasSize(PolicyLimits.MAX_CHANGES + 1);
+    }
   }
 }
