@@ -246,7 +246,7 @@ public final class PolicyMachine {
       resourcesAfter += (change.body() == null ? 0 : 1) - (old == null ? 0 : 1);
     }
     if (resourcesAfter > PolicyLimits.MAX_RESOURCES || bytesAfter > PolicyLimits.MAX_STATE_BYTES) {
-      return "policy would have %d resources of %d bytes, at most %d of %d are allowed; delete some"
+      return "policy would have %d resources of %d bytes, at most %d of %d are allowed; delete some with `rhizome policy rm KIND/NAME`"
           .formatted(
               resourcesAfter, bytesAfter, PolicyLimits.MAX_RESOURCES, PolicyLimits.MAX_STATE_BYTES);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.revocations;
 
+import com.google.common.base.Utf8;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
@@ -11,11 +12,14 @@ import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.RevocationRoom;
+import java.util.List;
 
 /**
  * Limits the writes to a policy that an earlier release left unprotected. Only an operator can sign
@@ -52,10 +56,22 @@ public final class UnprotectedPolicy {
           || revokes(change)
           || restoresOperator(policy, proposal, change)
           || grantsVote(policy, change)
-          || stopsUpgrade(change);
+          || stopsUpgrade(change)
+          || (change.body() == null && mayLackRoomForProtection(policy));
     } catch (IllegalArgumentException malformed) {
       return false;
     }
+  }
+
+  /** The protection is a resource too, so a full policy must take deletions first. */
+  private static boolean mayLackRoomForProtection(PolicySnapshot policy) {
+    RevocationRoom room = RevocationRoom.in(policy.resources(), List.of());
+    long bytes =
+        policy.resources().values().stream()
+            .mapToLong(resource -> Utf8.encodedLength(resource.body()))
+            .sum();
+    return policy.resources().size() - room.resources() >= PolicyLimits.MAX_RESOURCES
+        || bytes - room.stateBytes() + PolicyLimits.MAX_BODY_BYTES > PolicyLimits.MAX_STATE_BYTES;
   }
 
   /** A revocation is followed by a new mesh key, and an operator's by a longer handover. */

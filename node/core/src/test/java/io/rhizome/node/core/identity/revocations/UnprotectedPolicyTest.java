@@ -14,13 +14,17 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,5 +112,32 @@ final class UnprotectedPolicyTest {
     assertRefused(put(UpgradeStep.KEY, "{\"attempt\":2}"));
     assertRefused(put(UpgradeStep.KEY, "{\"verdict\":\"complete\"}"));
     assertRefused(put(UpgradeStep.KEY, "{"));
+  }
+
+  @Test
+  void takesDeletionsOnlyWhileThereIsNoRoomForTheProtection() {
+    Proposal deletion = mesh.byOperator(Change.delete(ROUTE, Change.ANY));
+    int largest = PolicyLimits.MAX_BODY_BYTES;
+
+    for (PolicySnapshot full :
+        List.of(
+            routes(PolicyLimits.MAX_RESOURCES, 2),
+            routes(PolicyLimits.MAX_STATE_BYTES / largest, largest))) {
+      assertThatCode(() -> UnprotectedPolicy.check(full, deletion)).doesNotThrowAnyException();
+      assertThatThrownBy(() -> UnprotectedPolicy.check(full, put(ROUTE, "{}")))
+          .hasMessageContaining("not protected yet");
+      PolicySnapshot roomy = full.with(full.resources().firstKey(), null);
+      assertThatThrownBy(() -> UnprotectedPolicy.check(roomy, deletion))
+          .hasMessageContaining("not protected yet");
+    }
+  }
+
+  private static PolicySnapshot routes(int count, int bytes) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
+    for (int i = 0; i < count; i++) {
+      ResourceKey key = new ResourceKey("Route", "r" + i);
+      resources.put(key, new Resource(key, 1, "{}" + " ".repeat(bytes - 2), "", 0));
+    }
+    return new PolicySnapshot(1, resources);
   }
 }
