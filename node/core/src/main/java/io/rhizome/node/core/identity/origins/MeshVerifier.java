@@ -45,6 +45,13 @@ public final class MeshVerifier implements PolicyVerifier {
   /** The links that the last operator of a chain needs for itself, a token, and nodes' keys. */
   private static final int RESERVED_LINKS = 16;
 
+  /**
+   * A roster without that comment implies a founding by this release. The node does not take the
+   * other founding as well, because a hostile voter could then bind it to a false one for good.
+   */
+  private static final String ROSTER_ADVICE =
+      "; if release 0.5 or 0.6 founded the mesh, add the line `# protect: true` to this node's roster.yaml, and restart it";
+
   private final String mesh;
   private final Supplier<Enrollments> known;
   private final LongSupplier epoch;
@@ -242,7 +249,9 @@ public final class MeshVerifier implements PolicyVerifier {
         (own == null && enrolled == null) || offered.equals(own) || offered.equals(enrolled);
     boolean hasOnlyRoster = members.policy().version() == 0;
     if (!expected && !((recovered || hasOnlyRoster) && isProtectedByKnownOperator(next, members))) {
-      throw denied("this policy leads back to other operators than the mesh's");
+      throw denied(
+          "this policy leads back to other operators than the mesh's"
+              + (hasOnlyRoster && members.policy().isUpgradeFinished() ? ROSTER_ADVICE : ""));
     }
     boolean continues = offered.equals(own) && !recovered && !held.image().origins().isEmpty();
     check(null, offered, continues ? held : Side.NOTHING, next);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
@@ -16,10 +17,12 @@ import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.Origins;
 import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyMachine;
@@ -197,6 +200,29 @@ class HonestPolicyTest {
 
     assertThatCode(() -> late.checkReceived(PolicyImage.EMPTY, mesh.store.image()))
         .doesNotThrowAnyException();
+  }
+
+  @Test
+  void aFounderWhoseRosterHasLostItsCommentsIsToldTheLineThatMendsIt() throws IOException {
+    Path older = Files.createDirectory(dir.resolve("older"));
+    mesh = SignedMesh.ofLastRelease(older);
+    Path roster = older.resolve(Roster.FILE);
+    Files.writeString(roster, Files.readString(roster).replaceAll("#.*\n", ""));
+    assertThatThrownBy(() -> verifyAsFounder(older))
+        .hasMessageContaining("add the line `# protect: true`");
+
+    Files.writeString(roster, Files.readString(roster) + "# protect: true\n");
+    assertThatCode(() -> verifyAsFounder(older)).doesNotThrowAnyException();
+  }
+
+  private void verifyAsFounder(Path files) throws IOException, PolicyException {
+    Roster roster = Roster.load(files.resolve(Roster.FILE));
+    Founding founding =
+        Founding.of(roster, MeshKey.load(files.resolve("mesh.key")))
+            .protectedBy(roster.operators());
+    Enrollments known = Enrollments.of(founding.policy());
+    new MeshVerifier(mesh.id, () -> known, () -> 0, (sender, why) -> {})
+        .checkReceived(PolicyImage.EMPTY, mesh.store.image());
   }
 
   @Test
