@@ -14,4 +14,11 @@ public final class PreviousMembers {
   public static boolean lacksDecisions(Member member) {
     return member.protocol() < Member.PROTOCOL;
   }
+
+  /** True if a gossiped member runs release 0.6, although the mesh has given that release up. */
+  public static boolean isLeftBehind(Member member, boolean upgradeFinished) {
+    return upgradeFinished
+        && member.status().usable()
+        && member.protocol() == Member.OLDEST_PROTOCOL;
+  }
 }

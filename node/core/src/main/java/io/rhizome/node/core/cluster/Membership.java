@@ -7,6 +7,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
@@ -58,6 +59,16 @@ public final class Membership implements Supplier<MembershipView> {
     return gossiped().members().values().stream()
         .filter(
             member -> member.isOutdated() && member.status().usable() && now.isNode(member.id()))
+        .map(member -> labelled(member, now.labels(member.id())))
+        .toList();
+  }
+
+  /** The running members of release 0.6 in a mesh that has given it up. They still get work. */
+  public List<Member> leftBehind() {
+    Enrollments now = enrolled.current();
+    return gossiped().members().values().stream()
+        .filter(member -> PreviousMembers.isLeftBehind(member, enrolled.isUpgradeFinished()))
+        .filter(member -> now.isNode(member.id()))
         .map(member -> labelled(member, now.labels(member.id())))
         .toList();
   }

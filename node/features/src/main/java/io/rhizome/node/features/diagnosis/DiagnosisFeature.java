@@ -123,6 +123,7 @@ public final class DiagnosisFeature implements Feature {
     List<Problem> problems = new ArrayList<>(presence().problems());
     problems.addAll(CloneWatch.problems(node.membership().get()));
     problems.addAll(OutdatedNodes.problems(node.membership().outdated()));
+    problems.addAll(OutdatedNodes.problems(node.membership().leftBehind()));
     problems.addAll(limits.problems(node.policy().image()));
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())

@@ -20,6 +20,14 @@ final class OutdatedNodes {
 
   private static Problem problem(Member member) {
     String name = member.state().labels().getOrDefault("name", member.id().shortName());
+    if (!member.isOutdated()) {
+      return ProblemKind.NODE_OUTDATED.of(
+          name,
+          PeerPaths.siteOf(member),
+          "node %s runs release 0.6 although the upgrade is finished, so it may misread what other nodes write"
+              .formatted(name),
+          "run `rhizome upgrade PACKAGE` with the package of this release, or install that on its machine and restart it");
+    }
     return ProblemKind.NODE_OUTDATED.of(
         name,
         PeerPaths.siteOf(member),
