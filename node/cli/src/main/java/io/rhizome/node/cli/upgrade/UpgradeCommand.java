@@ -92,7 +92,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Option(
       names = "--window",
       paramLabel = "HH:MM-HH:MM",
-      description = "The daily time in which nodes may switch, in UTC. ")
+      description = "The daily time in which nodes may switch, in UTC.")
   @Nullable String window;
 
   @Option(names = "--no-wait", description = "End once the upgrade has begun.")

@@ -177,17 +177,24 @@ public final class NodeAdvertisement {
     return member.state().labels().containsKey(DRAINED);
   }
 
-  /** Advertises a measurement as a label. Removes it if the value is empty or does not fit. */
-  public synchronized void setMeasured(String label, String value) {
+  /**
+   * Advertises a measurement as a label. Removes it if the value is empty or does not fit.
+   *
+   * @return false if the value does not fit
+   */
+  public synchronized boolean setMeasured(String label, String value) {
     if (!value.equals(measured.getOrDefault(label, ""))) {
       measured.compute(label, (same, old) -> value.isEmpty() ? null : value);
       try {
+        Swim.check(state()); // Gossip may not run yet.
         publishToGossip();
       } catch (IllegalArgumentException tooLarge) {
         measured.remove(label);
         publishToGossip();
+        return false;
       }
     }
+    return true;
   }
 
   private synchronized void publishToGossip() {

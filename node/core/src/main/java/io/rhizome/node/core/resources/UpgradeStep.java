@@ -8,7 +8,9 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.release.Release;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,26 @@ public final class UpgradeStep {
     return upgrade != null
         && isUndo(
             CanonicalJson.read(upgrade.body()), inForce(upgrade, policy.resources().get(KEY)));
+  }
+
+  /** True if a release is older than 0.7. {@code 0.7.0-rc1} counts as {@code 0.7.0}. */
+  public static boolean isBeforeThisRelease(String version) {
+    return Release.isVersion(version)
+        && Release.compareVersions(version.split("-", 2)[0], PolicySnapshot.FOUNDING_RELEASE) < 0;
+  }
+
+  /** Returns why a policy may still take nodes back to 0.6, with the remedy; else empty. */
+  public static Optional<String> obstacleToFinish(PolicySnapshot policy) {
+    if (isUndo(policy)) {
+      return Optional.of(
+          "policy asks nodes to go back; run `rhizome upgrade resume`, or `rhizome policy rm Upgrade/mesh`");
+    }
+    return Optional.ofNullable(policy.resources().get(UPGRADE))
+        .map(upgrade -> numberOf(CanonicalJson.read(upgrade.body()).path("release").asText()))
+        .filter(UpgradeStep::isBeforeThisRelease)
+        .map(
+            "policy has an Upgrade to release %s, which may take nodes back; run `rhizome policy rm Upgrade/mesh`"
+                ::formatted);
   }
 
   /** True if the operator has finished the last upgrade. One that began later can be undone. */

@@ -74,6 +74,19 @@ class NodeAdvertisementTest {
     }
   }
 
+  @Test
+  void tellsThatAMeasurementDoesNotFit() throws Exception {
+    try (OwnAddress address =
+        new OwnAddress(new Leased(), false, List.of(), NodeRuntime.system())) {
+      NodeAdvertisement own = new NodeAdvertisement(config(7700), address, labels());
+
+      assertThat(own.setMeasured("a", "x".repeat(250))).isTrue();
+      assertThat(own.setMeasured("b", "x".repeat(250))).isTrue();
+      assertThat(own.setMeasured("c", "x".repeat(250))).isFalse();
+      assertThat(own.state().labels()).containsKeys("a", "b").doesNotContainKey("c");
+    }
+  }
+
   /** Nothing listens at the old address, as if its lease had expired. */
   @Test
   @Tag("slow")

@@ -34,9 +34,9 @@ final class FinishCheck {
     if (!policy.isProtected()) {
       return Optional.of("the mesh is not protected yet; first run `rhizome policy protect`");
     }
-    if (UpgradeStep.isUndo(policy)) {
-      return Optional.of(
-          "policy asks nodes to go back; run `rhizome upgrade resume`, or `rhizome policy rm Upgrade/mesh`");
+    Optional<String> wayBack = UpgradeStep.obstacleToFinish(policy);
+    if (wayBack.isPresent()) {
+      return wayBack;
     }
     if (atLeaf) {
       return Optional.of(
@@ -47,7 +47,7 @@ final class FinishCheck {
     List<KnownMember> present = behind.stream().filter(KnownMember::present).toList();
     if (!present.isEmpty()) {
       return Optional.of(
-          "release 0.6, or a release on trial, still runs on %s; upgrade with `rhizome upgrade PACKAGE` or by hand, and wait for the trial"
+          "release 0.7 is not confirmed on %s; upgrade with `rhizome upgrade PACKAGE` or by hand, and wait for the trial. If that is done, `rhizome status` names each node whose labels are too long to confirm it"
               .formatted(names(present)));
     }
     return behind.isEmpty()
@@ -64,6 +64,13 @@ final class FinishCheck {
         "",
         "every node has left release 0.6, but the mesh still writes its formats, so that it can go back",
         "once you no longer need the way back, run `rhizome upgrade finish`");
+  }
+
+  /** Reports that this node cannot advertise {@link #LABEL}. */
+  static Problem labelsFull() {
+    return ProblemKind.UPGRADE_BLOCKED.ofThisNode(
+        "the upgrade cannot be finished, because the node's labels leave no room to confirm its release",
+        "shorten the labels in its rhizome.yaml by 20 bytes, and restart it");
   }
 
   private static String names(List<KnownMember> members) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.upgrade;
 
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.DurableFiles;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +73,7 @@ public final class ReleaseDirectory {
   private static final String SUMS = "SHA256SUMS";
 
   private final Path path;
+  private final BooleanSupplier upgradeFinished;
 
   /** A release that the loader has given up. */
   record Failure(SwitchRecord record, Cause cause) {
@@ -89,6 +92,12 @@ public final class ReleaseDirectory {
   record Output(String start, String status, List<String> lines) {}
 
   public ReleaseDirectory(Path path) {
+    this(path, () -> false);
+  }
+
+  /** A running node knows of a finished upgrade before its {@link DataStamp} is on the disk. */
+  ReleaseDirectory(Path path, BooleanSupplier upgradeFinished) {
+    this.upgradeFinished = upgradeFinished;
     this.path = path;
   }
 
@@ -254,7 +263,8 @@ public final class ReleaseDirectory {
 
   /** True if a release of this version reads the node's data. */
   boolean isReadableBy(String version) {
-    return DataStamp.inspect(path.resolveSibling("")).allows(version);
+    return !(upgradeFinished.getAsBoolean() && UpgradeStep.isBeforeThisRelease(version))
+        && DataStamp.inspect(path.resolveSibling("")).allows(version);
   }
 
   /**

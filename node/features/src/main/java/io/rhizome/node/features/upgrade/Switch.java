@@ -51,7 +51,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>An undo begins at READY, and asks no voter. A paused node stays READY, as does any outside the
- * window, and one whose work release 0.6 would lose.
+ * window, and one whose work release 0.6 would lose. A node gives up its way back if the older
+ * release can no longer read its data, as after {@code rhizome upgrade finish}.
  */
 final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
@@ -82,6 +83,9 @@ final class Switch {
 
   /** True for an undo, and once the release is known to be older than the running one. */
   private volatile boolean goesBack;
+
+  /** The version in the release's manifest; empty until that is read, and for an undo. */
+  private volatile String wantedVersion = "";
 
   /**
    * What outlasts an attempt.
@@ -147,7 +151,12 @@ final class Switch {
       return;
     }
     if (stage == Stage.READY || stage == Stage.SWITCHING) {
-      cause = findHold();
+      // This is read first, so that a finish in mid-round cannot pass between the two checks.
+      boolean mayLoseWork = goesBack && !node.enrolled().isUpgradeFinished();
+      if (goesBack && !hasWayBack()) {
+        return;
+      }
+      cause = findHold(mayLoseWork);
       if (isHeld()) {
         pause();
         readySinceNanos = nowNanos;
@@ -169,14 +178,34 @@ final class Switch {
     }
   }
 
-  private Cause findHold() {
+  /** Checks that the older release still reads the node's data, and ends the switch if not. */
+  private boolean hasWayBack() {
+    boolean undo = document.isUndo();
+    try {
+      if (undo
+          ? parts.directory().canGoBack(program.installation())
+          : parts.directory().isReadableBy(wantedVersion)) {
+        return true;
+      }
+      pause();
+      stage = undo ? Stage.DONE : Stage.EXCLUDED;
+      cause = undo ? Cause.NO_WAY_BACK : Cause.UNREADABLE;
+    } catch (IOException e) {
+      parts.turns().onBack();
+      onFailure(e);
+      stage = Stage.READY;
+    }
+    return false;
+  }
+
+  private Cause findHold(boolean mayLoseWork) {
     if (node.serving().isPaused()) {
       return Cause.PAUSED;
     }
     if (!document.isWindowOpen(node.runtime().wallMillis())) {
       return Cause.WINDOW;
     }
-    return goesBack && !node.enrolled().isUpgradeFinished() ? findLoss() : Cause.NONE;
+    return mayLoseWork ? findLoss() : Cause.NONE;
   }
 
   /** Finds the work that release 0.6 would lose. The last check also keeps further work away. */
@@ -239,6 +268,7 @@ final class Switch {
         throw new IOException("the Upgrade names " + wanted + " for " + Program.platform());
       }
       String running = Program.versionIn(program.running());
+      wantedVersion = wanted.version();
       goesBack = Release.compareVersions(wanted.version(), running) < 0;
       if (!wanted.mayReplace(running)) {
         return CompletableFuture.completedFuture(

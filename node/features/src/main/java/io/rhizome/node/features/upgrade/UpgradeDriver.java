@@ -70,6 +70,9 @@ final class UpgradeDriver implements AutoCloseable {
   /** False if gossip has no room for the label. The node could then not tell of a failure. */
   private boolean labelFits = true;
 
+  /** False if gossip has no room for {@link FinishCheck#LABEL}. */
+  private volatile boolean releaseFits = true;
+
   /** The release to which this process has raised the {@link DataStamp}; else empty. */
   private String stamped = "";
 
@@ -104,7 +107,9 @@ final class UpgradeDriver implements AutoCloseable {
     this.program = program;
     this.serves = serves;
     mesh = new MeshSurvey(node);
-    directory = new ReleaseDirectory(node.statePath(ReleaseDirectory.NAME));
+    directory =
+        new ReleaseDirectory(
+            node.statePath(ReleaseDirectory.NAME), node.enrolled()::isUpgradeFinished);
     file = new UpgradeFile(node.state());
     trial = findTrial();
     probation = trial == null ? findProbation() : null;
@@ -207,6 +212,9 @@ final class UpgradeDriver implements AutoCloseable {
 
   /** Only the leader says that the upgrade can be finished, so that the mesh hears it once. */
   List<Problem> problems() {
+    if (!releaseFits) {
+      return Stream.concat(problems.stream(), Stream.of(FinishCheck.labelsFull())).toList();
+    }
     boolean finishIsDue =
         isUnfinished()
             && node.policy().status().role() == PolicyStatus.Role.LEADER
@@ -226,10 +234,11 @@ final class UpgradeDriver implements AutoCloseable {
   }
 
   private void advertiseRelease() {
-    node.advertisement()
-        .setMeasured(
-            FinishCheck.LABEL,
-            isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
+    releaseFits =
+        node.advertisement()
+            .setMeasured(
+                FinishCheck.LABEL,
+                isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
   }
 
   void waitFor(StepBack work) {

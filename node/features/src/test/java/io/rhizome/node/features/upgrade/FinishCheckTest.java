@@ -53,7 +53,7 @@ final class FinishCheckTest {
   @Test
   void namesTheMembersThatMayRunTheLastReleaseAndTheRemedy() {
     assertThat(obstacle(member("desk", true, true), member("lab", true, false)).orElseThrow())
-        .contains("still runs on lab;", "rhizome upgrade PACKAGE");
+        .contains("not confirmed on lab;", "rhizome upgrade PACKAGE", "labels are too long");
     assertThat(obstacle(member("desk", true, true), member("ship", false, false)).orElseThrow())
         .contains("rhizome node retire ship");
   }
@@ -84,5 +84,20 @@ final class FinishCheckTest {
 
     mesh.put(UPGRADE, "{\"release\":\"0.7.1\"}");
     assertThat(UpgradeStep.isUndo(mesh.put(UPGRADE, UNDO).snapshot())).isTrue();
+  }
+
+  @Test
+  void theVotersRefuseToFinishWhileAnUndoOrADowngradeIsInPolicy() {
+    String mark = new RevokedBody("release-0.6", "").text();
+    for (String upgrade : List.of(UNDO, "{\"release\":\"0.6.0\"}")) {
+      mesh.put(UPGRADE, upgrade);
+      assertThat(obstacle().orElseThrow()).contains("rhizome policy rm Upgrade/mesh");
+      assertThatThrownBy(() -> mesh.put(PolicySnapshot.UPGRADE_FINISHED, mark))
+          .hasMessageContaining("rhizome policy rm Upgrade/mesh");
+    }
+
+    mesh.put(UPGRADE, "{\"release\":\"0.7.0-rc1\"}");
+    assertThat(mesh.put(PolicySnapshot.UPGRADE_FINISHED, mark).snapshot().isUpgradeFinished())
+        .isTrue();
   }
 }

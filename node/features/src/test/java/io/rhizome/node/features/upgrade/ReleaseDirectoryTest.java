@@ -5,8 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.reflect.Reflection;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.features.previous.StepBack;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.scheduler.upgrade.Stage;
+import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
 import io.rhizome.store.release.Release;
 import io.rhizome.store.state.StateDirectory;
@@ -23,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +50,22 @@ final class ReleaseDirectoryTest {
   private static final int LONG_SECONDS = 3600;
 
   private static final Digest MODEL = Digest.sha256(new byte[] {1});
+
+  private static final UpgradeDocument UNDO =
+      new UpgradeDocument(
+          "{}",
+          1,
+          "{}",
+          0,
+          "attempt",
+          "0.7.0",
+          new TreeMap<>(),
+          List.of(),
+          Duration.ZERO,
+          Duration.ZERO,
+          "stop",
+          true,
+          null);
 
   @TempDir private Path root;
   private Path installed;
@@ -450,6 +475,45 @@ final class ReleaseDirectoryTest {
     stamp.requireReadableBy("0.7.0-rc1");
     assertThatThrownBy(() -> stamp.requireReadableBy("0.6.0"))
         .hasMessageContaining("needs release 0.7.0 or newer, and this is 0.6.0");
+  }
+
+  @Test
+  void aWaitingUndoEndsOnceTheUpgradeIsFinishedEvenIfTheStampIsNotWritten() throws Exception {
+    makeCurrent("0.7.0", "");
+    AtomicBoolean finished = new AtomicBoolean();
+    ReleaseDirectory releases = new ReleaseDirectory(directory.path(), finished::get);
+    Switch undo = waitingUndo(releases);
+    assertThat(releases.canGoBack(installed)).isTrue();
+
+    finished.set(true);
+    undo.proceed(UNDO, false, System.nanoTime());
+
+    assertThat(undo.stage()).isEqualTo(Stage.DONE);
+    assertThat(undo.cause()).isEqualTo(Cause.NO_WAY_BACK);
+    assertThat(releases.isReadableBy("0.6.0")).isFalse();
+    assertThat(releases.isReadableBy("0.7.0")).isTrue();
+  }
+
+  private Switch waitingUndo(ReleaseDirectory releases) {
+    Map<String, Object> answers =
+        Map.of(
+            "runtime",
+            NodeRuntime.system(),
+            "enrolled",
+            new PolicyEnrolledMembers(Enrollments.of(PolicySnapshot.EMPTY)));
+    UpgradeContext node =
+        Reflection.newProxy(
+            UpgradeContext.class, (proxy, method, arguments) -> answers.get(method.getName()));
+    Switch.Parts parts =
+        new Switch.Parts(
+            node,
+            new MeshSurvey(node),
+            releases,
+            new Turns(new TreeMap<>(), false),
+            Runnable::run,
+            () -> StepBack.FREE,
+            status -> {});
+    return new Switch(parts, new Program(installed, installed), UNDO, MODEL);
   }
 
   private Probation serve(String release, String boot) throws IOException {

@@ -10,6 +10,7 @@ import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
@@ -211,6 +212,15 @@ public final class MeshRules implements ProposalGuard {
         change.key(), body, ProtectionBody.of(Enrollments.of(policy).operators()).text());
   }
 
+  /** A finish from before a recovery already holds at the nodes, so policy must take it again. */
+  private static void checkFinish(PolicySnapshot policy, Proposal proposal) throws PolicyException {
+    Optional<String> obstacle = UpgradeStep.obstacleToFinish(policy);
+    if (obstacle.isPresent()
+        && !EpochStatement.isRecoveredBetween(proposal.basis(), policy.version())) {
+      throw denied("the upgrade cannot be finished yet: " + obstacle.get());
+    }
+  }
+
   /** Verifies a proposal's signature with a key. */
   static boolean signedBy(PublicKey key, Proposal proposal) {
     return PublicKeys.verify(
@@ -239,9 +249,13 @@ public final class MeshRules implements ProposalGuard {
         case TOKEN ->
             EnrollmentJson.requireSame(
                 change.key(), body, TokenBody.parse(change.key(), body).text());
-        case REVOKED ->
-            EnrollmentJson.requireSame(
-                change.key(), body, RevokedBody.parse(change.key(), body).text());
+        case REVOKED -> {
+          EnrollmentJson.requireSame(
+              change.key(), body, RevokedBody.parse(change.key(), body).text());
+          if (change.key().equals(PolicySnapshot.UPGRADE_FINISHED)) {
+            checkFinish(policy, proposal);
+          }
+        }
         case MESH_KEY -> {
           if (!change.key().equals(EnrollmentKind.MESH_KEY.only())) {
             throw denied("there is one mesh key: " + EnrollmentKind.MESH_KEY.only());
