@@ -39,6 +39,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
           Map.entry("javax.jmdns", Level.OFF),
           // The classes that use Ignite log its failures.
           Map.entry("org.apache.ignite", Level.OFF),
+          // Ignite names the logger of a plug-in after its class.
+          Map.entry("io.rhizome.node.jobs.ignite.SiteSettings$DiscoveryWithoutOptions", Level.OFF),
           Map.entry("ai.djl", Level.WARN),
           Map.entry("com.linecorp", Level.WARN),
           // HttpServerPipelineConfigurator logs each client that does not speak TLS, with its
