@@ -81,7 +81,7 @@ final class EventLog {
       log.error(
           "another process runs with this node's key (seen {} times): a copied disk or machine image"
               + " has the key of its original. Stop the copy, and give it a key of its own in a new"
-              + " directory: rhizome join TOKEN DIR",
+              + " directory: `rhizome join TOKEN DIR`",
           raised.times());
     }
   }

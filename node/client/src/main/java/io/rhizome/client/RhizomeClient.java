@@ -198,7 +198,7 @@ public final class RhizomeClient implements AutoCloseable {
     Manifest earlier = node.newestManifest(name).orElse(null);
     if (earlier != null && !(earlier.preprocess().isEmpty() && earlier.postprocess().isEmpty())) {
       throw new IllegalStateException(
-          "version %d of '%s' has steps that this push would drop; use: rhizome model push"
+          "version %d of '%s' has steps that this push would drop; use: `rhizome model push`"
               .formatted(earlier.version(), name));
     }
     Manifest manifest =

@@ -151,7 +151,7 @@ final class ClusterWiring {
               .revocation(id)
               .orElse(
                   "node " + id + " is not enrolled in this mesh according to its stored policy");
-      throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
+      throw new IOException(why + "; let it join in a new directory: `rhizome join TOKEN DIR`");
     }
     address =
         shutdown.add(

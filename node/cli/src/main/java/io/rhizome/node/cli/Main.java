@@ -57,7 +57,7 @@ public final class Main implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "missing command; list commands with: rhizome help");
+        spec.commandLine(), "missing command; list commands with: `rhizome help`");
   }
 
   /** Runs one command and ends the process with its exit status. */

@@ -103,7 +103,7 @@ class MainTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .isEqualTo(
-            "rhizome: cannot reach 127.0.0.1:%d; is the node up? start it with: rhizome up [DIR]"
+            "rhizome: cannot reach 127.0.0.1:%d; is the node up? start it with: `rhizome up [DIR]`"
                     .formatted(port)
                 + " (UNAVAILABLE)\n");
     assertThat(run.out()).isEmpty();

@@ -634,7 +634,7 @@ public final class NodeClient implements AutoCloseable {
         String reason =
             Causes.find(cause, ConnectException.class) != null
                     || Causes.find(cause, UnknownHostException.class) != null
-                ? "; is the node up? start it with: rhizome up [DIR]"
+                ? "; is the node up? start it with: `rhizome up [DIR]`"
                 : "; the connection broke: " + cause.getMessage();
         return status.withDescription("cannot reach " + address + reason);
       }

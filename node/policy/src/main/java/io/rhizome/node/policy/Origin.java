@@ -29,7 +29,7 @@ public record Origin(Proposal proposal, @Nullable Origin grant) {
   public Origin {
     if (grant != null && grant.chain().size() >= PolicyLimits.MAX_ORIGIN_LINKS) {
       throw new IllegalArgumentException(
-          "the signer's key is at the end of a chain of %d keys; sign policy again with: rhizome policy protect"
+          "the signer's key is at the end of a chain of %d keys; sign policy again with: `rhizome policy protect`"
               .formatted(PolicyLimits.MAX_ORIGIN_LINKS));
     }
   }

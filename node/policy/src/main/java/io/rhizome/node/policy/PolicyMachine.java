@@ -168,7 +168,7 @@ public final class PolicyMachine {
         && bytes > Origins.estimatedBytes(held.origins())) {
       throw new PolicyException(
           Code.INVALID,
-          "the signed proposals behind policy would have %d bytes, at most %d are allowed; sign it again with: rhizome policy protect"
+          "the signed proposals behind policy would have %d bytes, at most %d are allowed; sign it again with: `rhizome policy protect`"
               .formatted(bytes, PolicyLimits.MAX_ORIGINS_BYTES));
     }
   }

@@ -45,7 +45,7 @@ final class WriteErrors {
     if (outageNanos >= LASTING_NANOS) {
       text +=
           PolicyException.LASTING_OUTAGE
-              + " for %d s: bring the voters back, and see in `rhizome status` whether their disks take writes; only if they are lost for good, run: rhizome policy recover --from NODE"
+              + " for %d s: bring the voters back, and see in `rhizome status` whether their disks take writes; only if they are lost for good, run: `rhizome policy recover --from NODE`"
                   .formatted(TimeUnit.NANOSECONDS.toSeconds(outageNanos));
     } else if (!text.contains("try again")) {
       text += PolicyException.TRY_AGAIN;

@@ -39,12 +39,12 @@ final class DeadNode {
             .toList();
     if (!ofSite.contains(id)) {
       throw new ConfigException(
-          "--replace: %s is not at site %s; see: rhizome node ls --filter site=%<s"
+          "--replace: %s is not at site %s; see: `rhizome node ls --filter site=%<s`"
               .formatted(name, site));
     }
     if (up.contains(id)) {
       throw new ConfigException(
-          "--replace: %s is up; to replace a working machine, first run: rhizome node retire %<s"
+          "--replace: %s is up; to replace a working machine, first run: `rhizome node retire %<s`"
               .formatted(name));
     }
     if (up.isEmpty() && ofSite.size() > 1 && !force) {

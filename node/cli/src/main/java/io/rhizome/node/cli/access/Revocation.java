@@ -154,7 +154,7 @@ final class Revocation {
       return view.propose(List.of(RotateKeyCommand.rotation()));
     } catch (StatusRuntimeException e) {
       throw new ConfigException(
-          "the operator is revoked, but the mesh key is not rotated (%s); run: rhizome mesh rotate-key"
+          "the operator is revoked, but the mesh key is not rotated (%s); run: `rhizome mesh rotate-key`"
               .formatted(ErrorText.of(e)),
           e);
     }

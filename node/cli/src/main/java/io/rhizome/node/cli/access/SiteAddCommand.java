@@ -253,7 +253,7 @@ final class SiteAddCommand implements Callable<Integer> {
           away.add(id);
         }
         err.println(
-            "%s %s. If it is dead: rhizome site add %s --replace %s"
+            "%s %s. If it is dead: `rhizome site add %s --replace %s`"
                 .formatted(
                     names.name(EnrollmentKind.NODE.key(id)),
                     hasRun
@@ -313,7 +313,7 @@ final class SiteAddCommand implements Callable<Integer> {
       NodeRights rights = token.getValue().rights();
       if (!isSpent(token.getValue()) && !limits.applyTo(rights).equals(rights)) {
         throw new ConfigException(
-            "token %s enrolls nodes of site %s with other rights (%s); first run: rhizome token rm %1$s"
+            "token %s enrolls nodes of site %s with other rights (%s); first run: `rhizome token rm %1$s`"
                 .formatted(token.getKey().key().name(), site, rights.text()));
       }
     }

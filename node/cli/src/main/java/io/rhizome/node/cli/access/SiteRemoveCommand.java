@@ -45,7 +45,7 @@ final class SiteRemoveCommand implements Callable<Integer> {
       Set<Resource> tokens = SiteCommand.tokensFor(site, view).keySet();
       if (nodes.isEmpty() && tokens.isEmpty()) {
         throw new ConfigException(
-            "the site '%s' has no node and no token; see: rhizome site ls".formatted(site));
+            "the site '%s' has no node and no token; see: `rhizome site ls`".formatted(site));
       }
       // The tokens go first, so that no machine joins meanwhile.
       for (Resource token : tokens) {

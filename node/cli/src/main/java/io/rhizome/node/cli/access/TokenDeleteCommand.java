@@ -26,7 +26,7 @@ final class TokenDeleteCommand implements Callable<Integer> {
     DeleteCommand.delete(
         policy,
         EnrollmentKind.TOKEN.text() + "/" + id,
-        "there is no token " + id + "; see: rhizome token ls",
+        "there is no token " + id + "; see: `rhizome token ls`",
         spec);
     return 0;
   }

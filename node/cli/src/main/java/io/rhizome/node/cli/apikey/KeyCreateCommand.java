@@ -106,7 +106,7 @@ final class KeyCreateCommand implements Callable<Integer> {
       if (view.find(owner).isEmpty()) {
         if (tenant != null) {
           throw new ConfigException(
-              "no tenant '%s' in policy: declare it first with: rhizome apply -f FILE (kind: Tenant, name: %s, spec: {})"
+              "no tenant '%s' in policy: declare it first with: `rhizome apply -f FILE` (kind: Tenant, name: %s, spec: {})"
                   .formatted(tenant, tenant));
         }
         changes.add(Change.put(owner, "{}", Change.ABSENT));

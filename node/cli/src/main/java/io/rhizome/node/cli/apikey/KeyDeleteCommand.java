@@ -28,7 +28,7 @@ final class KeyDeleteCommand implements Callable<Integer> {
     DeleteCommand.delete(
         policy,
         ApiKey.KIND + "/" + id,
-        "no API key '" + id + "'; list them with: rhizome key ls",
+        "no API key '" + id + "'; list them with: `rhizome key ls`",
         spec);
     return 0;
   }

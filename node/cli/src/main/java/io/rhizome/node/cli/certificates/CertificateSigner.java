@@ -75,7 +75,7 @@ final class CertificateSigner {
         String refusal = authority.refusal(node.id(), host);
         if (options.hosts().contains(host)) {
           throw new ConfigException(
-              "--host: %s. To use '%s' itself, change the CA: rhizome mesh replace-ca --names %<s"
+              "--host: %s. To use '%s' itself, change the CA: `rhizome mesh replace-ca --names %<s`"
                   .formatted(refusal, host));
         }
         err.println("warning: " + node.name() + ": " + refusal);

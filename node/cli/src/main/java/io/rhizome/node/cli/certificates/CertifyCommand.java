@@ -297,7 +297,7 @@ public final class CertifyCommand implements Callable<Integer> {
     List<String> wanted = names.isEmpty() ? up.stream().map(NodeInfo::getNodeId).toList() : names;
     if (!hosts.isEmpty() && wanted.size() != 1) {
       throw new ConfigException(
-          "--host is for one node: name it, as in: rhizome node certify node-1");
+          "--host is for one node: name it, as in: `rhizome node certify node-1`");
     }
     PolicyNames known = new PolicyNames(view);
     return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();

@@ -79,7 +79,7 @@ public final class ReplaceAuthorityCommand implements Callable<Integer> {
         switchSites(change, view, nodes);
       } else if (!finish) {
         throw new ConfigException(
-            "no change of the CA is under way; begin one with: rhizome mesh replace-ca");
+            "no change of the CA is under way; begin one with: `rhizome mesh replace-ca`");
       }
       printState(change, nodes);
     }

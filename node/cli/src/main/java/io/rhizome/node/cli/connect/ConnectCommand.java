@@ -253,7 +253,7 @@ public final class ConnectCommand implements Callable<Integer> {
     PrintWriter err = spec.commandLine().getErr();
     if (Files.exists(directory.resolve(ConnectState.PAIRING))) {
       err.println(
-          "a new pairing replaces this machine's earlier one, which needs no code: rhizome connect");
+          "a new pairing replaces this machine's earlier one, which needs no code: `rhizome connect`");
     }
     // With the same key, this machine may use the code again if it is interrupted.
     Identity self = Identity.loadOrCreate(directory.resolve("pairing.key"));

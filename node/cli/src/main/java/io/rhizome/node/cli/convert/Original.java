@@ -120,7 +120,7 @@ public record Original(Path path, Kind kind, String code) {
     if (GENERATIVE.matcher(architecture).matches()
         && !Files.exists(folder.resolve(SENTENCE_MODULES))) {
       throw new ConfigException(
-          "%s generates text (%s), which nodes do only with GGUF files. Pull a repository with those, or run it in an engine such as Ollama or vLLM, and attach that: rhizome engine add URL"
+          "%s generates text (%s), which nodes do only with GGUF files. Pull a repository with those, or run it in an engine such as Ollama or vLLM, and attach that: `rhizome engine add URL`"
               .formatted(name, architecture));
     }
   }

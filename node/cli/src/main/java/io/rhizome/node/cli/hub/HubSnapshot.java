@@ -36,7 +36,7 @@ public record HubSnapshot(
   /** Whisper writes its text token by token, for which nodes have no task. */
   public static final String WHISPER =
       "is a Whisper model, with which nodes do not transcribe by themselves. Run it in an engine that has"
-          + " /v1/audio/transcriptions, such as vLLM or LocalAI, and attach that: rhizome engine add URL";
+          + " /v1/audio/transcriptions, such as vLLM or LocalAI, and attach that: `rhizome engine add URL`";
 
   /** The top folder, or that of a module of sentence-transformers, such as {@code 2_Dense}. */
   private static final String FOLDER = "(\\d+_\\w+/)?";

@@ -108,7 +108,7 @@ final class ModelPullCommand implements Callable<Integer> {
       URI address = URI.create(source);
       if (address.getScheme() != null && !address.getScheme().matches("(?i)https?")) {
         throw new ConfigException(
-            "%s:// is not read; copy the model to this machine with that store's own tool, and run rhizome model push"
+            "%s:// is not read; copy the model to this machine with that store's own tool, and run `rhizome model push`"
                 .formatted(address.getScheme()));
       }
       sourceName = Path.of(address.getPath()).getFileName().toString().replaceFirst("\\.\\w+$", "");

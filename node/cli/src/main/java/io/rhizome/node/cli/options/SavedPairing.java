@@ -18,7 +18,7 @@ import java.util.List;
  */
 public record SavedPairing(NodeAddress entry, String apiKey) {
   private static final String REMEDY =
-      "run `rhizome pair` on a machine of the mesh, and then here: rhizome connect CODE";
+      "run `rhizome pair` on a machine of the mesh, and then here: `rhizome connect CODE`";
 
   public static SavedPairing read(Path directory) throws IOException {
     Path file = directory.resolve(ConnectState.PAIRING);

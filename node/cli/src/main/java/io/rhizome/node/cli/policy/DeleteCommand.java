@@ -28,7 +28,7 @@ public final class DeleteCommand implements Callable<Integer> {
     delete(
         policy,
         resource,
-        resource + " does not exist; list resources with: rhizome policy ls",
+        resource + " does not exist; list resources with: `rhizome policy ls`",
         spec,
         backlogs);
     return 0;

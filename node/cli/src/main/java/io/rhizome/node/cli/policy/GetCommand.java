@@ -67,7 +67,7 @@ public final class GetCommand implements Callable<Integer> {
             .orElseThrow(
                 () ->
                     new ConfigException(
-                        wanted + " does not exist; list resources with: rhizome policy ls")));
+                        wanted + " does not exist; list resources with: `rhizome policy ls`")));
   }
 
   /** Returns true for kinds that {@code apply} accepts, false for the mesh's internal kinds. */

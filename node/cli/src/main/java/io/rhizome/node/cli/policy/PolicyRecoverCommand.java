@@ -114,7 +114,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       PolicyStatusResponse status = all.answers().get(chosen.getNodeId());
       if (status == null) {
         throw new ConfigException(
-            "node %s does not answer at %s; choose one that does: rhizome policy status"
+            "node %s does not answer at %s; choose one that does: `rhizome policy status`"
                 .formatted(NodeChoice.name(chosen), chosen.getApiAddress()));
       }
       boolean done =

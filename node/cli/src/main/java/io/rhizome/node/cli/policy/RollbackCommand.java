@@ -48,12 +48,12 @@ public final class RollbackCommand implements Callable<Integer> {
               .orElseThrow(
                   () ->
                       new ConfigException(
-                          "%s has no version %d in the retained history; see: rhizome policy history %s"
+                          "%s has no version %d in the retained history; see: `rhizome policy history %s`"
                               .formatted(key, to, key)));
       String body = then.body();
       if (body == null) {
         throw new ConfigException(
-            key + " was deleted at version " + to + "; use: rhizome policy rm " + key);
+            key + " was deleted at version " + to + "; use: `rhizome policy rm " + key + "`");
       }
       long version =
           backlogs.commit(

@@ -275,7 +275,7 @@ public final class TritonFolder {
 
   private ConfigException unsupported(String what) {
     return new ConfigException(
-        "%s %s. Keep it in Triton, and attach that: rhizome engine add URL"
+        "%s %s. Keep it in Triton, and attach that: `rhizome engine add URL`"
             .formatted(folder, what));
   }
 

@@ -209,7 +209,7 @@ public final class JoinCommand implements Callable<Integer> {
     CodeRedeemer redeemer = CodeRedeemer.parse(token, place == null ? "" : place);
     if (!labels.isEmpty()) {
       throw new ConfigException(
-          "a code gives no labels; omit --label, or join with a token: rhizome token create --label");
+          "a code gives no labels; omit --label, or join with a token: `rhizome token create --label`");
     }
     var unused = advertisedHost();
     if (service) {

@@ -87,7 +87,7 @@ final class LocalNode implements AutoCloseable {
             .service()
             .map(service -> "name the node's directory, as in: sudo rhizome leave " + service)
             .orElse(
-                "this user has no node on this machine; if one is in another place, name it: rhizome leave DIR"));
+                "this user has no node on this machine; if one is in another place, name it: `rhizome leave DIR`"));
   }
 
   NodeConfig config() {

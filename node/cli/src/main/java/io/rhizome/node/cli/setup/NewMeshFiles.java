@@ -74,7 +74,7 @@ public final class NewMeshFiles {
   public static NewMeshFiles onLoopback(Path dir, int nodes, List<String> sites, Ports ports) {
     if (nodes < 1 || nodes > MAX_NODES) {
       throw new ConfigException(
-          "--nodes must be 1 to %d, not %d; let more join with: rhizome token create"
+          "--nodes must be 1 to %d, not %d; let more join with: `rhizome token create`"
               .formatted(MAX_NODES, nodes));
     }
     if (ports.step() < 1) {

@@ -171,7 +171,7 @@ public final class UpCommand implements Callable<Integer> {
   private void requireFoundingMeant(Map<String, String> flags) {
     if (flags.containsKey("seeds")) {
       throw new ConfigException(
-          "there is no rhizome.yaml here, and seeds alone enroll no node; join their mesh with: rhizome join TOKEN DIR");
+          "there is no rhizome.yaml here, and seeds alone enroll no node; join their mesh with: `rhizome join TOKEN DIR`");
     }
     if (!newMesh) {
       OtherNodes.ofThisUser().requireNone();

@@ -86,8 +86,8 @@ class PolicyCommandsTest {
     assertThat(run.out()).startsWith("Model/prod created");
     assertThat(run.err())
         .isEqualTo(
-            "warning: Model/prod: no node has version 5 of 'digits'; push it with: rhizome model"
-                + " push\n");
+            "warning: Model/prod: no node has version 5 of 'digits'; push it with: `rhizome model"
+                + " push`\n");
   }
 
   @Test

@@ -110,7 +110,7 @@ public final class NodeSealing {
     }
     Path file = data.resolve(NODE_KEY);
     String remedy =
-        "; restore it from a backup, or retire this node and join in a new directory: rhizome join TOKEN DIR";
+        "; restore it from a backup, or retire this node and join in a new directory: `rhizome join TOKEN DIR`";
     if (!Files.exists(file)) {
       throw new ConfigException(file + " is missing" + remedy);
     }

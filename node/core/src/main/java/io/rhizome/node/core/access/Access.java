@@ -215,7 +215,7 @@ public final class Access implements AutoCloseable {
     if (policy.tenant(key.tenant()).isEmpty()) {
       throw new AccessException(
           Reason.NOT_ALLOWED,
-          "API key %s belongs to tenant '%s', which policy does not have; an operator declares it with: rhizome apply"
+          "API key %s belongs to tenant '%s', which policy does not have; an operator declares it with: `rhizome apply`"
               .formatted(key.id(), key.tenant()));
     }
     return new Caller(
@@ -239,7 +239,7 @@ public final class Access implements AutoCloseable {
       throw new AccessException(
           Reason.NO_KEY,
           "this call needs an API key: send 'authorization: Bearer rzk1...'; an operator makes one"
-              + " with: rhizome key create");
+              + " with: `rhizome key create`");
     }
     return Caller.anonymous(region);
   }
@@ -249,7 +249,7 @@ public final class Access implements AutoCloseable {
     if (key == null || deleted.test(key.key())) {
       throw new AccessException(
           Reason.NO_KEY,
-          "no API key is registered for this client certificate; an operator makes one with: rhizome key create NAME --tenant T --certificate FILE");
+          "no API key is registered for this client certificate; an operator makes one with: `rhizome key create NAME --tenant T --certificate FILE`");
     }
     return key;
   }
@@ -282,7 +282,7 @@ public final class Access implements AutoCloseable {
     if (now >= key.expiresMillis()) {
       throw new AccessException(
           Reason.NO_KEY,
-          "API key %s expired at %s; an operator makes another with: rhizome key create"
+          "API key %s expired at %s; an operator makes another with: `rhizome key create`"
               .formatted(key.id(), Instant.ofEpochMilli(key.expiresMillis())));
     }
   }

@@ -63,7 +63,7 @@ public record LocalCallers(
     if (from instanceof ProxiedAddress through && needsKey(through)) {
       throw new AccessException(
           AccessException.Reason.NO_KEY,
-          "%s needs an API key: send 'authorization: Bearer rzk1...'; an operator makes one with: rhizome key create. If no proxy on the node's machine lets strangers in, set http.proxiedClients to open, and list the proxy's origin in http.corsOrigins"
+          "%s needs an API key: send 'authorization: Bearer rzk1...'; an operator makes one with: `rhizome key create`. If no proxy on the node's machine lets strangers in, set http.proxiedClients to open, and list the proxy's origin in http.corsOrigins"
               .formatted(
                   through.isPresumed()
                       ? "a system service may be a proxy, so its call"

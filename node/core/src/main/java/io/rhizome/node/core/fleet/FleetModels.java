@@ -55,7 +55,7 @@ final class FleetModels {
               ? ""
               : Suggestions.of(model, names()).map(" (did you mean '%s'?)"::formatted).orElse("");
       return Optional.of(
-          "no node has version %d of '%s'%s; push it with: rhizome model push"
+          "no node has version %d of '%s'%s; push it with: `rhizome model push`"
               .formatted(version, model, hint));
     }
     if (all.stream().noneMatch(copy -> copy.node().present())) {
@@ -65,7 +65,7 @@ final class FleetModels {
     }
     return mustBeLoaded && all.stream().noneMatch(copy -> copy.node().present() && copy.isServed())
         ? Optional.of(
-            "no node has version %d of '%s' loaded; load it with: rhizome model load %s --version %d"
+            "no node has version %d of '%s' loaded; load it with: `rhizome model load %s --version %d`"
                 .formatted(version, model, model, version))
         : Optional.empty();
   }

@@ -63,7 +63,7 @@ public final class RolloutEdits {
   public ResourceDocument start(ObjectNode fields, List<FleetNode> nodes, long named) {
     if (stored != null && isIn(Phase.RUNNING)) {
       throw new InputException(
-          "the rollout of '%s' from version %d to %d is running; end it first with: rhizome rollout complete|revert %s"
+          "the rollout of '%s' from version %d to %d is running; end it first with: `rhizome rollout complete|revert %s`"
               .formatted(model, stored.from(), stored.to(), model));
     }
     ObjectNode spec = stored == null ? JsonNodeFactory.instance.objectNode() : stored.settings();
@@ -147,7 +147,7 @@ public final class RolloutEdits {
     ObjectNode spec = requireStored();
     if (!isIn(Phase.RUNNING) || status.getUnapprovedWave() == 0) {
       throw new InputException(
-          "no wave of '%s' waits for approval; see: rhizome rollout status".formatted(model));
+          "no wave of '%s' waits for approval; see: `rhizome rollout status`".formatted(model));
     }
     return document(spec.put("approvedWave", status.getUnapprovedWave()));
   }
@@ -158,7 +158,7 @@ public final class RolloutEdits {
     long to = spec.path("to").asLong();
     if (!new FleetModels(nodes).versionsOf(model).contains(to)) {
       throw new InputException(
-          "no node has version %d of '%s'; push it first, or end the rollout with: rhizome rollout revert %s"
+          "no node has version %d of '%s'; push it first, or end the rollout with: `rhizome rollout revert %s`"
               .formatted(to, model, model));
     }
     return document(spec.put("verdict", "complete"));
@@ -172,7 +172,8 @@ public final class RolloutEdits {
   private ObjectNode requireStored() {
     if (stored == null) {
       throw new InputException(
-          "'%s' has no rollout; start one with: rhizome rollout start %s".formatted(model, model));
+          "'%s' has no rollout; start one with: `rhizome rollout start %s`"
+              .formatted(model, model));
     }
     return stored.json().deepCopy();
   }

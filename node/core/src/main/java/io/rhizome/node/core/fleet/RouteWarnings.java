@@ -87,7 +87,7 @@ final class RouteWarnings {
     }
     return forAllTenants && model.equals(name)
         ? Optional.of(
-            "it forbids the copies of '%s' on %s, which get no requests; unload them with: rhizome model unload %s --on NODE"
+            "it forbids the copies of '%s' on %s, which get no requests; unload them with: `rhizome model unload %s --on NODE`"
                 .formatted(name, Fleet.some(forbidden), name))
         : Optional.empty();
   }

@@ -269,7 +269,8 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   @Override
   public String remedy() {
-    return "an operator makes a new one with: rhizome node certify " + node.nodeId().shortName();
+    return "an operator makes a new one with: `rhizome node certify %s`"
+        .formatted(node.nodeId().shortName());
   }
 
   /** Returns whether the node has a certificate from the mesh's CA. */

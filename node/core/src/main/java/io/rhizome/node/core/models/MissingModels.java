@@ -123,9 +123,10 @@ public final class MissingModels {
       return "";
     }
     if (!wanted.isEmpty()) {
-      return "; it is only stored, so load it with: rhizome model load "
+      return "; it is only stored, so load it with: `rhizome model load "
           + model
-          + (version == 0 ? "" : " --version " + version);
+          + (version == 0 ? "" : " --version " + version)
+          + "`";
     }
     List<String> versions =
         copies.stream().map(Residency::version).distinct().sorted().map(String::valueOf).toList();

@@ -40,9 +40,9 @@ public record PlannedChange(ResourceDocument document, Optional<Resource> old) {
               + expected
               + old.map(now -> ", found " + found + ", by " + now.author() + " at " + when(now))
                   .orElse(", but it does not exist")
-              + "; look with: rhizome policy ls "
+              + "; look with: `rhizome policy ls "
               + document.key()
-              + " -o yaml");
+              + " -o yaml`");
     }
     return new PlannedChange(document, old);
   }

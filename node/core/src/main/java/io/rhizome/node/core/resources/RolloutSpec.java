@@ -30,7 +30,7 @@ public record RolloutSpec(JsonNode json) {
     }
     if (adds && names.size() > MAX_ROLLOUTS) {
       throw new InputException(
-          "the mesh would have %d rollouts, and the limit is %d; delete finished ones with: rhizome rollout rm MODEL"
+          "the mesh would have %d rollouts, and the limit is %d; delete finished ones with: `rhizome rollout rm MODEL`"
               .formatted(names.size(), MAX_ROLLOUTS));
     }
   }

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 class MissingModelsTest {
   @Test
   void aStoredVersionGetsTheCommandThatLoadsIt() {
-    assertThat(advice("digits", 2)).endsWith(": rhizome model load digits --version 2");
-    assertThat(advice("other", 0)).endsWith(": rhizome model load other");
+    assertThat(advice("digits", 2)).endsWith(": `rhizome model load digits --version 2`");
+    assertThat(advice("other", 0)).endsWith(": `rhizome model load other`");
   }
 
   @Test

@@ -102,7 +102,7 @@ final class BundleExport {
       throws BundleException, ModelException, IOException {
     if (!node.policy().snapshot().isProtected()) {
       throw new BundleException(
-          "this mesh is not protected, so a site could not verify a bundle's policy; run: rhizome policy protect");
+          "this mesh is not protected, so a site could not verify a bundle's policy; run: `rhizome policy protect`");
     }
     if (request.getSigner().size() != NodeId.BYTES) {
       throw new BundleException(
@@ -242,7 +242,7 @@ final class BundleExport {
           await(node.models().fetchAhead(wanted.getName(), wanted.getVersion(), progress -> {}));
       if (node.models().manifest(manifest.id()).isEmpty()) {
         throw new BundleException(
-            "no present operator signed %s; run: rhizome model sign".formatted(manifest));
+            "no present operator signed %s; run: `rhizome model sign`".formatted(manifest));
       }
       Item item = add(manifest, allowed);
       new VersionDocuments(policy)

@@ -45,16 +45,16 @@ public final class OllamaEndpoints {
   }
 
   public void add() {
-    add(HttpMethod.POST, "/api/pull", "rhizome model pull MODEL --on MACHINE", this::pull);
+    add(HttpMethod.POST, "/api/pull", "`rhizome model pull MODEL --on MACHINE`", this::pull);
     add(
         HttpMethod.DELETE,
         "/api/delete",
-        "rhizome model rm MODEL --on MACHINE",
+        "`rhizome model rm MODEL --on MACHINE`",
         (ctx, body) -> answer(models.get().removeOnThisMachine(model(body)), ""));
     add(
         HttpMethod.POST,
         "/api/copy",
-        "rhizome apply, with a document of the kind Model",
+        "`rhizome apply`, with a document of the kind Model",
         (ctx, body) -> {
           String source = text(body, "source");
           String destination = text(body, "destination");

@@ -180,12 +180,12 @@ final class ExchangeService extends PairingExchangeServiceGrpc.PairingExchangeSe
   private static String explain(Throwable failure) {
     if (PolicyException.cause(failure) instanceof PolicyException refused) {
       if (refused.code() == PolicyException.Code.DENIED) {
-        return "the voters refuse the operator who made the code (%s); a current operator makes another with: rhizome pair"
+        return "the voters refuse the operator who made the code (%s); a current operator makes another with: `rhizome pair`"
             .formatted(refused.getMessage());
       }
       if (refused.code() == PolicyException.Code.INVALID
           || refused.code() == PolicyException.Code.CONFLICT) {
-        return refused.getMessage() + "; make another code with: rhizome pair";
+        return refused.getMessage() + "; make another code with: `rhizome pair`";
       }
     }
     return "the mesh cannot change its policy now; follow `rhizome status` on the machine that made the code, and then run this command again";

@@ -33,7 +33,7 @@ import org.bouncycastle.crypto.CryptoException;
  * the node has proved the code. Thread-safe.
  */
 public final class PairingClient {
-  private static final String NEXT_CODE = "; make another with: rhizome pair";
+  private static final String NEXT_CODE = "; make another with: `rhizome pair`";
 
   private final NodeId self;
   private final MeshTls tls;

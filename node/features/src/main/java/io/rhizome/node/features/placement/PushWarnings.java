@@ -50,7 +50,7 @@ public final class PushWarnings {
         && policy.isKnown()
         && held.all(pushed.getVersion()).stream().allMatch(members.self()::equals)) {
       answer.addSingleCopyWarnings(
-          "this version has one copy, and is lost with its node; keep a standby of every model with: rhizome placement default");
+          "this version has one copy, and is lost with its node; keep a standby of every model with: `rhizome placement default`");
     }
     whyUnused(pushed, rule.orElse(null)).ifPresent(answer::addSingleCopyWarnings);
     return answer.build();
@@ -65,7 +65,7 @@ public final class PushWarnings {
       return Optional.empty();
     }
     String remedy =
-        "move them with a rollout: rhizome rollout start %s --to %d"
+        "move them with a rollout: `rhizome rollout start %s --to %d`"
             .formatted(pushed.getName(), version);
     if (placed.groups().stream().noneMatch(group -> group.isEmpty() || group.contains(version))) {
       return Optional.of(

@@ -41,7 +41,7 @@ final class FrigateProtocol {
 
   private static final String LOADED = "{\"model_available\":true,\"model_loaded\":true}";
   private static final String NO_UPLOADS =
-      "{\"model_saved\":false,\"model_loaded\":false,\"error\":\"a node runs no uploaded model; use: rhizome model push\"}";
+      "{\"model_saved\":false,\"model_loaded\":false,\"error\":\"a node runs no uploaded model; use: `rhizome model push`\"}";
 
   /** Finds the objects in an image. May block briefly. */
   interface Detector {

@@ -80,7 +80,7 @@ public final class ModelControl {
     return CompletableFuture.failedFuture(
         new ModelException(
             ModelException.Code.FORBIDDEN,
-            "clients may not %s models: api.allowModelControl is false; an operator may: rhizome model %s %s"
+            "clients may not %s models: api.allowModelControl is false; an operator may: `rhizome model %s %s`"
                 .formatted(verb, verb, name)));
   }
 }

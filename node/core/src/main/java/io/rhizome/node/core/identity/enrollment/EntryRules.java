@@ -105,7 +105,7 @@ final class EntryRules {
     changes.forEach(change -> bodies.compute(change.key(), (key, old) -> change.body()));
     if (before && !bodies.isEmpty() && !anyMayVote(bodies)) {
       throw MeshRules.denied(
-          "no node that may vote would be left; first give another that right: rhizome node rights NODE --vote");
+          "no node that may vote would be left; first give another that right: `rhizome node rights NODE --vote`");
     }
   }
 

@@ -51,7 +51,7 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
                       () ->
                           new ConfigException(
                               e.getMessage()
-                                  + ", and so is the copy of policy beside it; restore the directory from a backup, or join in a new one: rhizome join TOKEN DIR",
+                                  + ", and so is the copy of policy beside it; restore the directory from a backup, or join in a new one: `rhizome join TOKEN DIR`",
                               e)));
     }
     if (kept.isPresent()) {

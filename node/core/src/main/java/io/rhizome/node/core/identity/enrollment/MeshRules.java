@@ -238,7 +238,7 @@ public final class MeshRules implements ProposalGuard {
       }
     } else if (body == null) {
       if (kind.get() == EnrollmentKind.MESH_KEY) {
-        throw denied("there must be a mesh key; replace it with: rhizome mesh rotate-key");
+        throw denied("there must be a mesh key; replace it with: `rhizome mesh rotate-key`");
       }
       if (kind.get() == EnrollmentKind.PROTECTION) {
         throw denied("the protection of a mesh cannot be deleted");

@@ -163,7 +163,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
     for (Change change : proposal.changes()) {
       if (RevokedCredentials.putsRevoked(change)) {
         if (proposal.isEndorsement() && !resources.containsKey(change.key())) {
-          throw denied("policy lacks a revocation; first run: rhizome policy reconcile");
+          throw denied("policy lacks a revocation; first run: `rhizome policy reconcile`");
         }
       } else if (change.body() != null && set.ends(change.key())) {
         throw denied("%s was revoked for good; give it a new key".formatted(change.key()));

@@ -114,7 +114,7 @@ public record RevokingStore(
                 "policy still lists a revoked node, which could get a new mesh key"
                     + adviseRecovery()
                         .orElse(
-                            "; once a majority of the voters is in reach, run: rhizome policy reconcile")))
+                            "; once a majority of the voters is in reach, run: `rhizome policy reconcile`")))
         : store.propose(proposal);
   }
 

@@ -45,7 +45,7 @@ public final class UnprotectedPolicy {
       if (!isTaken(policy, proposal, change)) {
         throw new PolicyException(
             PolicyException.Code.DENIED,
-            "the mesh is not protected yet, so it takes only revocations, recoveries, and the stop or undo of an upgrade; first run: rhizome policy protect");
+            "the mesh is not protected yet, so it takes only revocations, recoveries, and the stop or undo of an upgrade; first run: `rhizome policy protect`");
       }
     }
   }

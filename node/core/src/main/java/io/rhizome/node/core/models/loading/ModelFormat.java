@@ -18,7 +18,7 @@ public enum ModelFormat {
 
   /** Names the way for all models that can be neither run nor converted. */
   public static final String ATTACH =
-      "Nodes run no Python; serve the model with KServe or MLServer, and attach that: rhizome engine add URL";
+      "Nodes run no Python; serve the model with KServe or MLServer, and attach that: `rhizome engine add URL`";
 
   private final String description;
 
@@ -39,9 +39,9 @@ public enum ModelFormat {
               + ATTACH;
       case TENSORFLOW -> "export it to ONNX with its own tools. " + ATTACH;
       case OTHER ->
-          "rhizome model push takes ONNX, GGUF, TorchScript, .pt2, .mar, scikit-learn, XGBoost and LightGBM. "
+          "`rhizome model push` takes ONNX, GGUF, TorchScript, .pt2, .mar, scikit-learn, XGBoost and LightGBM. "
               + ATTACH;
-      default -> "pass it to rhizome model push, which converts it";
+      default -> "pass it to `rhizome model push`, which converts it";
     };
   }
 }

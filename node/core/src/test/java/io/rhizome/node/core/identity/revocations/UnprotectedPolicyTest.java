@@ -48,7 +48,7 @@ final class UnprotectedPolicyTest {
 
   private void assertRefused(Proposal proposal) {
     assertThatThrownBy(() -> UnprotectedPolicy.check(mesh.store.snapshot(), proposal))
-        .hasMessageEndingWith("first run: rhizome policy protect");
+        .hasMessageEndingWith("first run: `rhizome policy protect`");
   }
 
   private Proposal put(ResourceKey key, String body) {

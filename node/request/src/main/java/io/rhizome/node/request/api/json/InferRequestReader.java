@@ -61,7 +61,7 @@ public final class InferRequestReader {
   private static final int MAX_RANK = 64;
   private static final int NO_BINARY = -1;
   private static final String NOT_AN_OBJECT =
-      "the request is neither a JSON object nor an image or recording; rhizome job submit also takes a table as FILE.csv, and texts as FILE.txt";
+      "the request is neither a JSON object nor an image or recording; `rhizome job submit` also takes a table as FILE.csv, and texts as FILE.txt";
 
   private final byte[] utf8;
   private final int jsonBytes;

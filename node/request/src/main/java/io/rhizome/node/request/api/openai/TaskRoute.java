@@ -36,7 +36,7 @@ public enum TaskRoute {
     String path = message.path().split("\\?", 2)[0];
     if (path.equals("/v1/audio/speech")) {
       throw new MalformedException(
-          "nodes make no speech of model '%s'; attach a speech server: rhizome engine add URL"
+          "nodes make no speech of model '%s'; attach a speech server: `rhizome engine add URL`"
               .formatted(model));
     }
     return Arrays.stream(values())
