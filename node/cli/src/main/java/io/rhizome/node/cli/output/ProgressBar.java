@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.output;
 
 import io.rhizome.client.calls.UploadProgress;
+import io.rhizome.text.Printable;
 import io.rhizome.text.ProgressLine;
 import java.io.PrintWriter;
 
@@ -43,7 +44,11 @@ public final class ProgressBar implements UploadProgress {
     if (!terminal || total <= 0) {
       return;
     }
-    err.printf(done >= total ? "%s%n" : "%s", ProgressLine.of(done, total, text));
+    // A TerminalWriter would escape the carriage return in an argument of printf.
+    err.print(ProgressLine.of(done, total, Printable.escape(text)));
+    if (done >= total) {
+      err.println();
+    }
     err.flush();
   }
 }

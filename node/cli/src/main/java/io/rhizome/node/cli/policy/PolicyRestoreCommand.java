@@ -97,7 +97,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
       view.apply(backlogs.vectors);
       version = view.propose(commit, backlogs.force);
       done += RestorePlan.bytes(commit);
-      progress.show(done, total, "restored");
+      progress.show(done, total, " restored");
     }
     return version;
   }

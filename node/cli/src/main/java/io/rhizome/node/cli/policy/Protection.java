@@ -135,7 +135,7 @@ public final class Protection {
         all = false;
       }
       done += RestorePlan.bytes(changes);
-      progress.show(done, total, "signed");
+      progress.show(done, total, " signed");
     }
     return all;
   }

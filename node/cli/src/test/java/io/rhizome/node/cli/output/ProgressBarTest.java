@@ -36,4 +36,11 @@ class ProgressBarTest {
     new ProgressBar(new PrintWriter(err), true).show(0, 0, "");
     assertThat(err.toString()).isEmpty();
   }
+
+  @Test
+  void aCommandsWriterKeepsTheCarriageReturnAndEscapesTheText() {
+    new ProgressBar(new TerminalWriter(err), true).showCount(1, 4, " from a\rb");
+
+    assertThat(err.toString()).startsWith("\r[#").contains("1 of 4 from a\\rb");
+  }
 }
