@@ -78,7 +78,10 @@ public final class DiagnosisFeature implements Feature {
 
   private List<Problem> inMesh(ReportAnswer answer) {
     List<Problem> ofOthers =
-        ReportedProblems.newest(answer, nodeName()).stream().map(Observation::problem).toList();
+        ReportedProblems.newest(answer, nodeName()).stream()
+            .map(Observation::problem)
+            .filter(problem -> !ReportedProblems.isSettled(problem, node.policy().snapshot()))
+            .toList();
     return ReportedProblems.merge(node.problems().get(), ofOthers, presence());
   }
 

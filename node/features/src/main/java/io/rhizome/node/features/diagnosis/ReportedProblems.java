@@ -5,6 +5,7 @@ import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Observation.Source;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.v1.EndedProblem;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
@@ -85,6 +86,15 @@ public final class ReportedProblems {
     return all.filter(
             seen -> !seen.problem().subject().equals(self) && !seen.problem().isSeenByAll())
         .toList();
+  }
+
+  /**
+   * Returns whether policy proves that a reported problem has ended. A report may be a minute old,
+   * and neither the protection of a mesh nor the finish of its upgrade can be undone.
+   */
+  static boolean isSettled(Problem reported, PolicySnapshot policy) {
+    return (reported.is(ProblemKind.POLICY_UNPROTECTED) && policy.isProtected())
+        || (reported.is(ProblemKind.UPGRADE_UNFINISHED) && policy.isUpgradeFinished());
   }
 
   /** Lists each problem once, the most severe first. Of equal ones, the first given is kept. */
