@@ -116,7 +116,7 @@ final class OlderMeshScenario implements Scenario {
     mesh.stop(STALE);
     mesh.stop(OTHER);
     mesh.restart(OTHER);
-    mesh.awaitOutput(OTHER, "way back: " + FINISH, "upgrade", "status");
+    mesh.awaitOutput(OTHER, "way back, run `" + FINISH, "upgrade", "status");
     mesh.eventually(() -> mesh.operate(OTHER, "upgrade", "finish"));
     assertThat(mesh.operate(LEADER, "upgrade", "finish").out()).contains("finished");
     assertRefused(mesh.tryToOperate(OTHER, "upgrade", "undo"), FINISH);

@@ -44,7 +44,7 @@ final class UndoCommand implements Callable<Integer> {
               .orElseThrow(
                   () ->
                       new ConfigException(
-                          "policy has no Upgrade to undo; go back with `rhizome upgrade OLDER --downgrade-from VERSION`"));
+                          "policy has no Upgrade to undo, as after an upgrade by hand; install the earlier release by hand, one node at a time, or run `rhizome upgrade PACKAGE --downgrade-from VERSION` with the package of the earlier release and the version that the nodes run now, such as 0.7.0"));
       ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
       version = view.snapshot().version();
       if (!UpgradeStep.isUndo(view.snapshot())) {

@@ -7,6 +7,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.node.cli.previous.UnprotectedNotice;
 import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import picocli.CommandLine;
 
@@ -41,7 +43,7 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
 
   int show() {
     try (NodeClient client = node.connect()) {
-      print(client.upgrade());
+      print(client, client.upgrade());
       return 0;
     }
   }
@@ -102,7 +104,7 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
         for (UpgradeStatus status = client.upgrade(); ; status = client.upgrade()) {
           answeredNanos = OptionalLong.of(System.nanoTime());
           if (status.getPolicyVersion() >= policyVersion && !isUnderWay(status)) {
-            print(status);
+            print(client, status);
             return status;
           }
           printChanges(status, shown, err);
@@ -157,7 +159,7 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     return status.getNodesList().stream().filter(each -> each.getStage().equals(stage)).count();
   }
 
-  private void print(UpgradeStatus status) {
+  private void print(NodeClient client, UpgradeStatus status) {
     PrintWriter out = command.getOut();
     if (json) {
       out.println(Json.document(Json.of(status)));
@@ -168,13 +170,29 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     } else {
       printNodes(status, out);
     }
-    if (status.getFinish().equals("DUE")) {
-      out.println(
-          "every node has left release 0.6; once you no longer need the way back: rhizome upgrade finish");
-    } else if (status.getFinish().equals("BLOCKED")) {
-      out.println(
-          "`rhizome upgrade finish` must wait: " + Printable.escape(status.getFinishObstacle()));
+    describeFinish(status).ifPresent(out::println);
+    if (status.getFinish().isEmpty()) {
+      UnprotectedNotice.print(client, command.getErr());
     }
+  }
+
+  /** Describes the state of {@code upgrade finish}; empty at 0.6, or during a later upgrade. */
+  static Optional<String> describeFinish(UpgradeStatus status) {
+    return switch (status.getFinish()) {
+      case "DUE" ->
+          Optional.of(
+              "every node has left release 0.6; once you no longer need the way back, run `rhizome upgrade finish`");
+      case "BLOCKED" ->
+          Optional.of(
+              "`rhizome upgrade finish` must wait: "
+                  + Printable.escape(status.getFinishObstacle()));
+      case "FINISHED" ->
+          List.of("NONE", "COMPLETED").contains(status.getPhase())
+              ? Optional.of(
+                  "the upgrade from release 0.6 is finished, or the mesh never ran 0.6; no node can go back to it")
+              : Optional.empty();
+      default -> Optional.empty();
+    };
   }
 
   private static void printNodes(UpgradeStatus status, PrintWriter out) {

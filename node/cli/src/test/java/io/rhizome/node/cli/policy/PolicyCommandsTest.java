@@ -4,11 +4,13 @@ package io.rhizome.node.cli.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.client.calls.CallRetries;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.previous.UnprotectedNotice;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
@@ -20,6 +22,8 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Commands that read and change the mesh's policy. */
 class PolicyCommandsTest {
@@ -517,5 +522,24 @@ class PolicyCommandsTest {
     List<String> all = new ArrayList<>(List.of(args));
     all.addAll(List.of("--node", node.address));
     return CliRun.of(all.toArray(String[]::new));
+  }
+
+  @Test
+  void theNoticeForRelease06NamesTheCommandThatProtectsTheMesh() throws Exception {
+    proven("apply", "-f", write("tenant.yaml", TENANT).toString());
+    NodeOption asked = CommandLine.populateCommand(new NodeOption(), "--node", node.address);
+    StringWriter err = new StringWriter();
+
+    try (NodeClient client = asked.connect()) {
+      UnprotectedNotice.print(client, new PrintWriter(err, true));
+    }
+
+    assertThat(err.toString()).contains("is not protected", "`rhizome policy protect`");
+  }
+
+  @Test
+  void anUndoWithoutAnUpgradeExplainsBothWaysBack() {
+    assertThat(proven("upgrade", "undo").err())
+        .contains("install the earlier release by hand", "the version that the nodes run now");
   }
 }

@@ -24,7 +24,7 @@ enum Cause {
 
   UNREADABLE("the release is too old to read its data; choose a newer one"),
   NO_WAY_BACK(
-      "it has no earlier release that reads its data; use `rhizome upgrade OLDER --downgrade-from VERSION`"),
+      "it has no earlier release that reads its data; run `rhizome upgrade PACKAGE --downgrade-from VERSION` with an earlier package and the version that it runs now"),
 
   PAUSED("it is paused, and switches after `rhizome node resume`"),
   WINDOW("it waits for the upgrade's daily window"),
