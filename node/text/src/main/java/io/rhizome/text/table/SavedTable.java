@@ -273,11 +273,19 @@ public final class SavedTable {
   }
 
   private static ConfigException missing(SavedText file, String absent, List<Header> rows) {
-    Optional<Header> widest =
+    // Decimal commas may split a row of data into more cells than its header has.
+    Optional<Header> likeliest =
         rows.stream()
-            .max(Comparator.comparingLong(Header::width).thenComparingLong(row -> -row.line()));
+            .filter(row -> row.width() > 1 && isFirstWide(row, rows))
+            .min(Comparator.comparingLong(Header::line).thenComparingLong(row -> -row.width()))
+            .or(
+                () ->
+                    rows.stream()
+                        .max(
+                            Comparator.comparingLong(Header::width)
+                                .thenComparingLong(row -> -row.line())));
     String found =
-        widest
+        likeliest
             .map(
                 row ->
                     "line %d has %s"

@@ -76,6 +76,11 @@ public final class JobInputs {
       Consumer<String> warn)
       throws IOException {
     ModelColumns columns = matrix.get();
+    if (columns.takesImages()) {
+      throw new ConfigException(
+          "%s: is a table, but model '%s' takes image files, because it was pushed with --preprocess; submit a directory of images or one JSON request on each line, or push the model without --preprocess"
+              .formatted(file.name(), model.getName()));
+    }
     List<String> names = columns.names();
     boolean undeclared = model.getInputsCount() == 0;
     if (undeclared

@@ -265,7 +265,8 @@ final class JobSubmitCommand implements Callable<Integer> {
       return new ModelColumns(
           Json.MAPPER.readValue(
               parameter(config, ServedModels.COLUMNS, "[]"), new TypeReference<List<String>>() {}),
-          categories(config));
+          categories(config),
+          config.containsParameters(ServedModels.PREPROCESS));
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           "the model's parameter 'columns' is not a JSON list; pass --columns", e);

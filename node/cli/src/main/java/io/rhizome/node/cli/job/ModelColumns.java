@@ -10,9 +10,10 @@ import java.util.Set;
  *
  * @param names those of its matrix, in order; none for all of the table
  * @param categories the known texts of the columns that also take others
+ * @param takesImages true if its input of BYTES takes image files, and so no column
  */
-record ModelColumns(List<String> names, Map<String, Set<String>> categories) {
+record ModelColumns(List<String> names, Map<String, Set<String>> categories, boolean takesImages) {
   static ModelColumns named(List<String> names) {
-    return new ModelColumns(names, Map.of());
+    return new ModelColumns(names, Map.of(), false);
   }
 }

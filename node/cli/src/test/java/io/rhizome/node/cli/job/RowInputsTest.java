@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RowInputsTest {
   @TempDir Path dir;
   private final List<String> warnings = new ArrayList<>();
+  private boolean takesImages;
 
   private List<ModelInferRequest> items(String table, String inputs, String... names)
       throws IOException {
@@ -43,7 +44,9 @@ class RowInputsTest {
             JobInputs.open(
                 file,
                 "",
-                () -> new ModelColumns(List.of(names), Map.of("town", Set.of("San José", "Oslo"))),
+                () ->
+                    new ModelColumns(
+                        List.of(names), Map.of("town", Set.of("San José", "Oslo")), takesImages),
                 InputStream.nullInputStream(),
                 model::build,
                 warnings::add);
@@ -160,5 +163,21 @@ class RowInputsTest {
         .map(input -> input.getName() + ":" + input.getDatatype())
         .containsExactly("age:FP64", "city:BYTES");
     assertThat(row.getParametersOrThrow("content_type").getStringParam()).isEqualTo("pd");
+  }
+
+  @Test
+  void aModelOfImageFilesRefusesATableAndAsksForNoTexts() throws IOException {
+    String table = "Digits;;;\np0;p1;p2;p3\n0,0;0,5;0,25;1,0\n";
+    assertThat(items(table, "pixels:FP32[-1,1,2,2]")).hasSize(1);
+
+    takesImages = true;
+    assertThatThrownBy(() -> items(table, "pixels:BYTES[-1]"))
+        .hasMessageContaining("is a table, but model 'trees' takes image files");
+  }
+
+  @Test
+  void theQuestionForAColumnQuotesTheHeaderAndNoRowWithDecimalCommas() {
+    assertThatThrownBy(() -> items("Prices;\nnet;gross\n0,5;0,6\n1,5;1,8\n", "text:BYTES[-1]"))
+        .hasMessageEndingWith("--column; line 2 has 'net', 'gross'");
   }
 }

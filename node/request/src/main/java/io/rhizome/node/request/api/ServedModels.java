@@ -68,6 +68,9 @@ public final class ServedModels {
   /** The parameter with the known texts of each column that also takes others, as a JSON object. */
   public static final String CATEGORIES = "categories";
 
+  /** The parameter of a model that takes image files, with the steps that make its tensor. */
+  public static final String PREPROCESS = "preprocess";
+
   private static final List<String> EXTENSIONS =
       List.of(
           "binary_tensor_data",
@@ -328,6 +331,11 @@ public final class ServedModels {
       if (list != null) {
         config.putParameters(name, ModelParameter.newBuilder().setStringValue(list).build());
       }
+    }
+    if (manifest.task() == null && !manifest.preprocess().isEmpty()) {
+      String steps =
+          manifest.preprocess().stream().map(Object::toString).collect(Collectors.joining(" "));
+      config.putParameters(PREPROCESS, ModelParameter.newBuilder().setStringValue(steps).build());
     }
     for (TensorSpec spec : manifest.clientInputs()) {
       config.addInput(

@@ -75,6 +75,7 @@ import io.rhizome.scheduler.admission.AdmissionConfig;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.DriftServiceGrpc;
@@ -445,10 +446,11 @@ final class RestFixture implements AutoCloseable {
     private static final List<ReadyModel> MODELS =
         List.of(
             model("echo", "x:FP32[-1]", "x:FP32[-1]"),
-            model("eye", "x:BYTES[-1]", "x:BYTES[-1]"),
+            model("eye", "x:FP32[-1,1,8,8]", "x:BYTES[-1]", "decode(gray)", "resize(8,8)"),
             model("minilm", "text:BYTES[-1]", "embedding:FP32[-1,2]"));
 
-    private static ReadyModel model(String name, String input, String output) {
+    private static ReadyModel model(
+        String name, String input, String output, String... preprocess) {
       return new ReadyModel(
           Digest.sha256(name.getBytes(StandardCharsets.UTF_8)),
           new Manifest(
@@ -458,7 +460,10 @@ final class RestFixture implements AutoCloseable {
               List.of(),
               List.of(TensorSpec.parse(input)),
               List.of(TensorSpec.parse(output)),
-              new TreeMap<>()));
+              new TreeMap<>(),
+              ProcessingStep.parseAll(String.join(" ", preprocess)),
+              List.of(),
+              null));
     }
 
     MembershipView membership() {

@@ -531,4 +531,11 @@ class RestServerTest {
         .formatted(elements, data)
         .getBytes(UTF_8);
   }
+
+  @Test
+  void onlyTheConfigurationOfAModelOfImageFilesNamesItsSteps() throws Exception {
+    assertThat(json("/v2/models/eye/config").at("/parameters/preprocess/string_value").asText())
+        .isEqualTo("decode(gray) resize(8,8)");
+    assertThat(json("/v2/models/minilm/config").path("parameters").has("preprocess")).isFalse();
+  }
 }
