@@ -106,6 +106,11 @@ public final class Main implements Runnable {
           printHint(e, err);
           return CommandLine.ExitCode.USAGE;
         });
+    commands.setExecutionStrategy(
+        parsed -> {
+          refuseUnknownCommand(parsed);
+          return new CommandLine.RunLast().execute(parsed);
+        });
     AtomicBoolean unreachable = new AtomicBoolean();
     commands.setExecutionExceptionHandler(
         (e, command, parsed) -> {
@@ -176,6 +181,18 @@ public final class Main implements Runnable {
         .filter(command -> command.getCommand() instanceof ToolCommand)
         .forEach(tool -> tool.setStopAtPositional(true));
     return commands;
+  }
+
+  /** Refuses an unknown command beside {@code --help}, with which picocli accepts any word. */
+  private static void refuseUnknownCommand(CommandLine.ParseResult parsed) {
+    for (CommandLine command : parsed.asCommandLineList()) {
+      List<String> words = command.getUnmatchedArguments();
+      if (!words.isEmpty()
+          && !words.get(0).startsWith("-")
+          && !command.getSubcommands().isEmpty()) {
+        throw new UnmatchedArgumentException(command, words);
+      }
+    }
   }
 
   private static Optional<String> unknownCommand(ParameterException e) {

@@ -175,4 +175,13 @@ final class CommandRulesTest {
     assertThat(CliRun.of("node", "status").err())
         .contains("unknown command 'status'", "did you mean: rhizome status\n");
   }
+
+  @Test
+  void anUnknownCommandHasNoHelp() {
+    assertThat(CliRun.of("nodes", "--help")).isEqualTo(CliRun.of("nodes"));
+    assertThat(CliRun.of("policy", "expand", "--help")).isEqualTo(CliRun.of("policy", "expand"));
+    assertThat(CliRun.of("policy", "expand", "--help").status()).isEqualTo(2);
+    assertThat(CliRun.of("policy", "--help").status()).isZero();
+    assertThat(CliRun.of("node", "ls", "extra", "--help").status()).isZero();
+  }
 }
