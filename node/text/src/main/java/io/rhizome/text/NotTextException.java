@@ -10,7 +10,7 @@ public final class NotTextException extends IOException {
   private final long line;
 
   NotTextException(long line, String cause) {
-    super(cause + "; save it as UTF-8, and a workbook as CSV UTF-8");
+    super(cause + "; save it as UTF-8");
     this.line = line;
   }
 
@@ -19,8 +19,10 @@ public final class NotTextException extends IOException {
     return line;
   }
 
-  /** Returns the message with the file and the line before it. */
+  /** Returns the message with the file and the line before it. A table gets Excel's words too. */
   public String messageFor(String file) {
-    return "%s:%d: %s".formatted(file, line, getMessage());
+    boolean isTable = file.matches("(?is).*\\.(csv|tsv|tab|xls[xmb]?|ods|numbers)");
+    return "%s:%d: %s%s"
+        .formatted(file, line, getMessage(), isTable ? ", and a workbook as CSV UTF-8" : "");
   }
 }

@@ -51,8 +51,9 @@ class TextFilesTest {
 
     assertThatThrownBy(() -> TextFiles.decode("f.yaml", latin1))
         .isInstanceOf(InputException.class)
-        .hasMessage(
-            "f.yaml:2: is not text in UTF-8 at column 9; save it as UTF-8, and a workbook as CSV UTF-8");
+        .hasMessage("f.yaml:2: is not text in UTF-8 at column 9; save it as UTF-8");
+    assertThatThrownBy(() -> TextFiles.decode("f.XLSX", latin1))
+        .hasMessageEndingWith("a workbook as CSV UTF-8");
   }
 
   @Test
