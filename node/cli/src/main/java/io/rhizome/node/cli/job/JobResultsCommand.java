@@ -81,8 +81,9 @@ final class JobResultsCommand implements Callable<Integer> {
       if (!input.isEmpty()) {
         printBesideInput(client);
       } else if (csv) {
-        read(
-            client, new ResultCsv(spec.commandLine().getOut(), spec.commandLine().getErr())::write);
+        ResultCsv rows = new ResultCsv(spec.commandLine().getOut(), spec.commandLine().getErr());
+        read(client, rows::write);
+        rows.printHeader();
       } else if (to == null) {
         read(client, this::print);
       } else {

@@ -21,14 +21,24 @@ final class ResultCsv {
   private final PrintWriter out;
   private final PrintWriter err;
 
-  /** Prints the header. Warnings go to {@code err}. */
+  private boolean begun;
+
+  /** Warnings go to {@code err}. */
   ResultCsv(PrintWriter out, PrintWriter err) {
     this.err = err;
     this.out = out;
-    row("item", "id", COLUMNS);
+  }
+
+  /** Prints the header once. It waits for the node's answer, so that an unknown job gets none. */
+  void printHeader() {
+    if (!begun) {
+      begun = true;
+      row("item", "id", COLUMNS);
+    }
   }
 
   void write(JobResult result) {
+    printHeader();
     if (isTruncated(result)) {
       String item = "item " + result.getItem();
       err.println("warning: " + Truncation.describe(result.getAnswer(), item, item));

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 /** Writes the rows of a job's input as CSV, each with its result. Both are read in item order. */
 final class ResultTable {
   private final String name;
+  private final List<String> columns;
   private final TextRows.Cursor rows;
   private final boolean allRows;
   private final PrintWriter out;
@@ -23,8 +24,10 @@ final class ResultTable {
   /** The index of the item that the next row with a text has become. */
   private int item;
 
+  private boolean begun;
+
   /**
-   * Prints the header.
+   * Prints nothing yet, so that an unknown job gets no header.
    *
    * @param allRows whether rows without a result are printed too
    */
@@ -34,7 +37,14 @@ final class ResultTable {
     this.rows = rows;
     this.allRows = allRows;
     this.out = out;
-    print(columns, ResultCsv.COLUMNS.stream().map(added -> unused(added, columns)).toList());
+    this.columns = columns;
+  }
+
+  private void printHeader() {
+    if (!begun) {
+      begun = true;
+      print(columns, ResultCsv.COLUMNS.stream().map(added -> unused(added, columns)).toList());
+    }
   }
 
   private static String unused(String name, List<String> columns) {
@@ -50,6 +60,7 @@ final class ResultTable {
 
   /** Prints the rows up to that of a result. */
   void write(JobResult result) throws IOException {
+    printHeader();
     for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
       if (row.text().isBlank() || item++ < result.getItem()) {
         printWithoutResult(row);
@@ -65,6 +76,7 @@ final class ResultTable {
 
   /** Prints the rows after the last result. */
   void finish() throws IOException {
+    printHeader();
     for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
       printWithoutResult(row);
     }

@@ -488,4 +488,15 @@ class JobCommandsTest {
     assertThat(job("retry", "a").out()).startsWith("job a is running: 0 of 2");
     assertThat(job("cancel", "a", "--json").out()).contains("\"state\" : \"CANCELLED\"");
   }
+
+  @Test
+  void anUnknownJobGetsNoHeaderButOneWithoutResultsDoes() throws Exception {
+    String texts = Files.writeString(dir.resolve("in.txt"), "a\n").toString();
+    CliRun unknown = new CliRun(1, "", "rhizome: no job has the id 'none' (NOT_FOUND)\n");
+    existing("a", 1);
+
+    assertThat(job("results", "none", "--csv")).isEqualTo(unknown);
+    assertThat(job("results", "none", "--input", texts)).isEqualTo(unknown);
+    assertThat(job("results", "a", "--csv").out()).startsWith("item,id,").hasLineCount(1);
+  }
 }
