@@ -156,7 +156,7 @@ final class CliIT {
         """
         unset LANG LC_CTYPE; export LC_ALL=C
         dir=$(printf 'Tr\\303\\244ger')
-        "$0" init --nodes 1 "$dir" && test -f "$dir/operator.key"
+        "$0" mesh init --nodes 1 "$dir" && test -f "$dir/operator.key"
         """;
     Command init =
         Command.run(directory, LIMIT, List.of("sh", "-c", script, CHECKOUT.launcher().toString()));
