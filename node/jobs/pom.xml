@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-model-store</artifactId>
+      <artifactId>rhizome-node-core</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

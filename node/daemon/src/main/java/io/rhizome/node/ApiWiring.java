@@ -18,6 +18,7 @@ import io.rhizome.node.request.ports.grpc.CommandRelay;
 import io.rhizome.node.request.ports.grpc.InferenceService;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.grpc.RelayedCommands;
+import io.rhizome.node.request.ports.rest.ClientRoutes;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.node.request.ports.rest.RestServer;
 import java.io.IOException;
@@ -26,7 +27,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Wires the public gRPC and HTTP ports. */
@@ -153,10 +153,19 @@ final class ApiWiring {
             control,
             adminChannels,
             cluster.proofs,
-            features.stream().<Consumer<RestRoutes>>map(feature -> feature::addRoutes).toList(),
+            List.of(this::addRoutes),
             ready,
             requests.metrics::scrape,
             cluster.loops,
             cluster.blocking));
+  }
+
+  private void addRoutes(RestRoutes routes) {
+    for (Feature feature : features) {
+      feature.addRoutes(routes);
+      if (feature instanceof ClientRoutes forClients) {
+        forClients.addClientRoutes(routes);
+      }
+    }
   }
 }

@@ -61,6 +61,8 @@ import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.features.support.OwnProcess;
 import io.rhizome.node.features.support.SupportFeature;
 import io.rhizome.node.features.transfer.ModelsFeature;
+import io.rhizome.node.features.trust.SignatureRepair;
+import io.rhizome.node.features.trust.SignaturesFeature;
 import io.rhizome.node.features.trust.TrustFeature;
 import io.rhizome.node.features.upgrade.UpgradeFeature;
 import io.rhizome.node.features.vectors.VectorsFeature;
@@ -254,6 +256,8 @@ public final class Node implements AutoCloseable {
         add(
             new DirectoryFeature(
                 node, policy.farAdmissions, policy.strangers, policy.leadsAndSeeds()));
+    requests.serving.missing().setFarMembers(cluster.membership.far());
+    requests.local.models().setFarMembers(cluster.membership.far());
     cluster.peerAddresses.setFurther(directory::leads);
     quorum.setFarNodes(directory::addFarNodesTo);
     callerLookup = directory::findCaller;
@@ -284,7 +288,16 @@ public final class Node implements AutoCloseable {
     add(new SupportFeature(node, process, restart::complete));
     add(new ConsoleFeature(node, () -> httpEndpoint().port()));
 
-    add(new TrustFeature(node, requests.local.source(), cluster.certificates));
+    add(new TrustFeature(node, cluster.certificates));
+    add(
+        new SignaturesFeature(
+            cluster.runtime,
+            shutdown,
+            new SignatureRepair(
+                node.models(),
+                requests.local.source(),
+                cluster.membership,
+                cluster.enrolled::current)));
     DiagnosisFeature diagnosis = add(new DiagnosisFeature(node, sites, overview));
     pipelines.reportSightings(
         add(new AlertsFeature(node, diagnosis, overview.reports()))::onSighting);

@@ -24,6 +24,7 @@ import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.features.admin.AdminContext;
@@ -44,6 +45,7 @@ import io.rhizome.node.features.ollama.OllamaContext;
 import io.rhizome.node.features.overview.OverviewContext;
 import io.rhizome.node.features.pairing.PairingContext;
 import io.rhizome.node.features.pipelines.PipelinesContext;
+import io.rhizome.node.features.placement.LocalRequests;
 import io.rhizome.node.features.placement.PlacementContext;
 import io.rhizome.node.features.recall.MembersContext;
 import io.rhizome.node.features.revocations.RevocationsContext;
@@ -193,5 +195,15 @@ record SharedParts(
   @Override
   public ModelNames names() {
     return served.names();
+  }
+
+  @Override
+  public ManifestResolver manifests() {
+    return served.manifests();
+  }
+
+  @Override
+  public LocalRequests requests() {
+    return new RequestsForPlacement(serving);
   }
 }

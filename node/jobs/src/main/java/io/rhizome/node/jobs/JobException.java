@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
+import io.rhizome.node.protocol.Reason;
 import java.io.IOException;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A failed job operation. The message gives the cause and the remedy. */
-public final class JobException extends Exception {
+public final class JobException extends ServingException {
 
   private static final long serialVersionUID = 1;
 
@@ -67,5 +72,21 @@ public final class JobException extends Exception {
   public static JobException diskFull(IOException e) {
     return new JobException(
         Code.FULL, "jobs: cannot write to this node's disk: " + e.getMessage(), e);
+  }
+
+  @Override
+  public ServingError error() {
+    ErrorCode forClients =
+        switch (code) {
+          case NOT_FOUND -> ErrorCode.UNKNOWN_JOB;
+          case CONFLICT -> ErrorCode.CONFLICT;
+          case INVALID -> ErrorCode.INVALID;
+          case FORBIDDEN -> ErrorCode.FORBIDDEN;
+          case TOO_LARGE -> ErrorCode.TOO_LARGE;
+          case FULL -> ErrorCode.OVERLOADED;
+          case UNAVAILABLE -> ErrorCode.UNAVAILABLE;
+        };
+    return new ServingError(forClients, String.valueOf(getMessage()))
+        .because(storeStarting ? Set.of(Reason.JOB_STORE_STARTING) : Set.of());
   }
 }

@@ -5,7 +5,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.List;
 
 /**
@@ -27,8 +26,8 @@ public interface Feature {
     return List.of();
   }
 
-  /** Adds routes to the HTTP port. Each must be guarded, and described in the OpenAPI document. */
-  default void addRoutes(RestRoutes routes) {}
+  /** Adds routes for operators. Each must be guarded, and described in the OpenAPI document. */
+  default void addRoutes(AdminRoutes routes) {}
 
   /** Registers metrics, before the first scrape. Reading them must not block. */
   default void addMetrics(PrometheusMeterRegistry registry) {}

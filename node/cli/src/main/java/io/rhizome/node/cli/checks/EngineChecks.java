@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.checks;
 
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.features.engines.EngineFile;
@@ -37,7 +36,7 @@ final class EngineChecks {
     try {
       urls.addAll(
           EngineFile.urlsIn(
-              NodeFiles.inspect(config.data(), NodeSealing.key(config, environment))));
+              NodeSealing.inspectFiles(config.data(), NodeSealing.key(config, environment))));
     } catch (IOException | UncheckedIOException | ConfigException e) {
       results.add(
           CheckResult.warning(

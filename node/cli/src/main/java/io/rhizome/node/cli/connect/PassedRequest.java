@@ -20,13 +20,14 @@ import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.client.entry.Repeatability;
 import io.rhizome.client.entry.RoamingRequest;
 import io.rhizome.client.entry.RoamingRequest.Verdict;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.view.RouteLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -143,7 +144,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     if (kept == null
         || answering == null
         || kept.hasOwnEnd()
-        || continuations == Continuation.MAX_CONTINUATIONS
+        || continuations == RouteLimits.MAX_CONTINUATIONS
         || kept.obstacle().isPresent()) {
       return false;
     }

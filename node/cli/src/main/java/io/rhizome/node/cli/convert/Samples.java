@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.convert;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;

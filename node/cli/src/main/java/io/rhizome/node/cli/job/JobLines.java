@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.JsonLines;

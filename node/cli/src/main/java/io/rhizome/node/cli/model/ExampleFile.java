@@ -3,13 +3,13 @@ package io.rhizome.node.cli.model;
 
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.OpenInferenceJson;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;

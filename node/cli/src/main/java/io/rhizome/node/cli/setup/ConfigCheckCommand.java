@@ -3,7 +3,6 @@ package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
@@ -57,7 +56,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
   private static Optional<String> identityProblem(NodeConfig config) {
     try {
       DiskSeal seal = NodeSealing.key(config, System.getenv());
-      StateDirectory policy = NodeFiles.inspect(config.data(), seal).in("policy");
+      StateDirectory policy = NodeSealing.inspectFiles(config.data(), seal).in("policy");
       var unused =
           InitialEnrollments.load(
               new EnrollmentFile(policy),

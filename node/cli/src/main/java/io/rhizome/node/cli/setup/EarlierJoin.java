@@ -5,7 +5,6 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
@@ -41,7 +40,7 @@ final class EarlierJoin {
           : Optional.of("it is sealed, and has none of the token's seeds");
     }
     Enrollments members =
-        new EnrollmentFile(NodeFiles.inspect(config.data(), seal).in("policy"))
+        new EnrollmentFile(NodeSealing.inspectFiles(config.data(), seal).in("policy"))
             .load()
             .orElse(Enrollments.NONE);
     if (members.mesh().filter(mesh -> token == null || mesh.equals(token.getMesh())).isEmpty()) {

@@ -11,12 +11,12 @@ import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.error.ErrorTrailers;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.ports.grpc.ErrorTrailers;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.v1.JobSpec;
 import java.io.ByteArrayInputStream;
 import java.io.PrintWriter;
@@ -86,7 +86,7 @@ class JobUploadTest {
   @Test
   void reportsAndWaitsForAStartingJobStore() throws Exception {
     CallRetries retries = new CallRetries(waits::add, new PrintWriter(err)::println);
-    ServingError error = ServingError.of(JobException.storeStarting());
+    ServingError error = JobException.storeStarting().error();
     Exception starting =
         Status.UNAVAILABLE.withDescription(error.message()).asException(ErrorTrailers.of(error));
 

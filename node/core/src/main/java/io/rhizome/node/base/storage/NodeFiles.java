@@ -7,7 +7,6 @@ import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
-import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,13 +21,6 @@ public final class NodeFiles {
   /** Opens the files for the holder of the directory's lock. The seal must open the node's key. */
   public static StateDirectory open(Path data, DiskSeal seal) {
     return StateDirectory.open(data, seal, log::warn);
-  }
-
-  /** Opens the files for a command that changes nothing, and may run beside the node. */
-  public static StateDirectory inspect(Path data, DiskSeal seal) throws IOException {
-    // With the wrong key, every secret would look damaged.
-    NodeSealing.requireOpens(seal, data);
-    return StateDirectory.inspect(data, seal);
   }
 
   /** The count of the node's starts, which every release keeps in the same file. */

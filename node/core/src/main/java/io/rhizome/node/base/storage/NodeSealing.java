@@ -275,4 +275,11 @@ public final class NodeSealing {
         ? NodeId.parse(Files.readString(data.resolve(NODE_ID)).strip())
         : Identity.load(data.resolve(NODE_KEY)).nodeId();
   }
+
+  /** Opens the files for a command that changes nothing, and may run beside the node. */
+  public static StateDirectory inspectFiles(Path data, DiskSeal seal) throws IOException {
+    // With the wrong key, every secret would look damaged.
+    requireOpens(seal, data);
+    return StateDirectory.inspect(data, seal);
+  }
 }

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.access;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
+
 /** A denied call. The message is sent to the client. */
-public final class AccessException extends Exception {
+public final class AccessException extends ServingException {
   private static final long serialVersionUID = 1L;
 
   private final Reason reason;
@@ -25,8 +29,7 @@ public final class AccessException extends Exception {
   }
 
   AccessException(Reason reason, String message, long retryNanos) {
-    // No stack trace: denials are expected, and any client can cause many.
-    super(message, null, false, false);
+    super(message);
     this.reason = reason;
     this.retryNanos = retryNanos;
   }
@@ -38,5 +41,17 @@ public final class AccessException extends Exception {
   /** Returns the delay after which a retry may succeed; 0 if unknown. */
   public long retryNanos() {
     return retryNanos;
+  }
+
+  @Override
+  public ServingError error() {
+    ErrorCode forClients =
+        switch (reason) {
+          case NO_KEY -> ErrorCode.UNAUTHENTICATED;
+          case NOT_ALLOWED -> ErrorCode.FORBIDDEN;
+          case TOO_MANY -> ErrorCode.OVERLOADED;
+          case STALE_POLICY -> ErrorCode.UNAVAILABLE;
+        };
+    return new ServingError(forClients, String.valueOf(getMessage()), retryNanos);
   }
 }

@@ -9,9 +9,9 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.previous.PreviousMembers;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.node.core.identity.enrollment.Enrollments;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.core.members.EnrollmentSource;
+import io.rhizome.node.core.members.EnrollmentView;
 import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView emptyView;
-  private final PolicyEnrolledMembers enrolled;
+  private final EnrollmentSource enrolled;
   private final FarMembers far;
   private volatile @Nullable GossipLoop gossip;
   private volatile @Nullable Latest latest;
 
   private record Latest(long gossiped, long enrolled, long fetched, MembershipView view) {}
 
-  public Membership(NodeId self, PolicyEnrolledMembers enrolled, LongSupplier nanoClock) {
+  public Membership(NodeId self, EnrollmentSource enrolled, LongSupplier nanoClock) {
     this.emptyView = new MembershipView(self, 0, new TreeMap<>());
     this.enrolled = enrolled;
     this.far = new FarMembers(this::gossiped, nanoClock);
@@ -55,7 +55,7 @@ public final class Membership implements Supplier<MembershipView> {
 
   /** The running members that are left out because of their release. They get no calls or work. */
   public List<Member> outdated() {
-    Enrollments now = enrolled.current();
+    EnrollmentView now = enrolled.current();
     return gossiped().members().values().stream()
         .filter(
             member -> member.isOutdated() && member.status().usable() && now.isNode(member.id()))
@@ -65,7 +65,7 @@ public final class Membership implements Supplier<MembershipView> {
 
   /** The running members of release 0.6 in a mesh that has given it up. They still get work. */
   public List<Member> leftBehind() {
-    Enrollments now = enrolled.current();
+    EnrollmentView now = enrolled.current();
     return gossiped().members().values().stream()
         .filter(member -> PreviousMembers.isLeftBehind(member, enrolled.isUpgradeFinished()))
         .filter(member -> now.isNode(member.id()))
@@ -102,7 +102,7 @@ public final class Membership implements Supplier<MembershipView> {
   public void onChange(Consumer<MembershipView> listener) {
     Objects.requireNonNull(gossip, "gossip has not started")
         .onChange(view -> listener.accept(get()));
-    enrolled.onChange(enrollments -> listener.accept(get()));
+    enrolled.watch(() -> listener.accept(get()));
     far.onChange(() -> listener.accept(get()));
   }
 
@@ -113,7 +113,7 @@ public final class Membership implements Supplier<MembershipView> {
       return emptyView;
     }
     MembershipView gossiped = running.view();
-    Enrollments now = enrolled.current();
+    EnrollmentView now = enrolled.current();
     FarMembers.Fetched fetched = far.fetched();
     Latest known = latest;
     if (known != null
@@ -144,7 +144,7 @@ public final class Membership implements Supplier<MembershipView> {
   /**
    * The gossip version and the members' revision only increase, so their sum identifies the view.
    */
-  static MembershipView admittedOnly(MembershipView gossiped, Enrollments now) {
+  static MembershipView admittedOnly(MembershipView gossiped, EnrollmentView now) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped
         .members()
@@ -171,7 +171,7 @@ public final class Membership implements Supplier<MembershipView> {
   private static Member labelled(Member member, SortedMap<String, String> enrollment) {
     NodeState state = member.state();
     SortedMap<String, String> labels = new TreeMap<>(state.labels());
-    labels.keySet().removeAll(EntryBody.LABELS);
+    labels.keySet().removeAll(EnrolledMembers.LABELS);
     labels.putAll(enrollment);
     return labels.equals(state.labels()) ? member : member.withState(state.withLabels(labels));
   }

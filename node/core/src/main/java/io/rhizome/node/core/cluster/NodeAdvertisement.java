@@ -13,7 +13,7 @@ import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.base.storage.EncryptedDevices;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.engines.EngineResidency;
-import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.core.resources.Places;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class NodeAdvertisement {
 
   /** Merges the configured labels, the enrollment's labels, which override them, and the name. */
   public static SortedMap<String, String> labels(
-      NodeConfig config, NodeId id, PolicyEnrolledMembers enrolled) {
+      NodeConfig config, NodeId id, EnrolledMembers enrolled) {
     SortedMap<String, String> all = new TreeMap<>(config.labels());
     all.putAll(enrolled.labels(id));
     String name =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import java.util.Set;

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.error.ErrorResponse;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.HexFormat;

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.store.Digest;
 import java.security.PublicKey;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -13,6 +14,9 @@ import java.util.SortedMap;
  * change at any time, so do not cache them.
  */
 public interface EnrolledMembers {
+  /** The labels that can be set only at enrollment. */
+  List<String> LABELS = List.of("region", "security", "site", "tier");
+
   /** Returns whether a key may act as a node: gossip, forward and fetch. */
   boolean isNode(NodeId id);
 

@@ -2,7 +2,6 @@
 package io.rhizome.node.core.members;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import java.util.List;
@@ -18,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KnownMembers {
   private final Sightings sightings;
-  private final Supplier<Enrollments> enrollments;
+  private final Supplier<EnrollmentView> enrollments;
   private final FarMembers far;
 
-  public KnownMembers(Sightings sightings, Supplier<Enrollments> enrollments, FarMembers far) {
+  public KnownMembers(Sightings sightings, Supplier<EnrollmentView> enrollments, FarMembers far) {
     this.far = far;
     this.sightings = sightings;
     this.enrollments = enrollments;

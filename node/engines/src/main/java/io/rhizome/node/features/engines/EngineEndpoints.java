@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Channel;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.AttachEngineRequest;
 import io.rhizome.v1.DetachEngineRequest;
 import io.rhizome.v1.EngineServiceGrpc;
@@ -15,22 +15,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** The routes that translate to calls of any node's {@link EngineService}. */
-public record EngineEndpoints(RestRoutes routes) {
+public record EngineEndpoints(AdminRoutes routes) {
   /** Shorter than the console's own limit, so that it can name the node that is silent. */
   private static final long LIST_TIMEOUT_SECONDS = 8;
 
   public void add() {
     routes.adminGet(
-        "nodes/{node}/engines",
-        routes.admin().guarded(Permission.OBSERVE, (ctx, query) -> list(ctx)));
+        "nodes/{node}/engines", routes.guarded(Permission.OBSERVE, (ctx, query) -> list(ctx)));
     // An operator's signature authorizes each change.
-    routes.adminPost("nodes/{node}/attach", routes.admin().open(this::attach));
-    routes.adminPost("nodes/{node}/detach", routes.admin().open(this::detach));
+    routes.adminPost("nodes/{node}/attach", routes.open(this::attach));
+    routes.adminPost("nodes/{node}/detach", routes.open(this::detach));
   }
 
   private CompletableFuture<JsonNode> list(ServiceRequestContext ctx) {
     return routes.call(
-        EngineServiceGrpc.newStub(routes.channels().to(RestRoutes.nodeInPath(ctx)))
+        EngineServiceGrpc.newStub(routes.to(AdminRoutes.nodeInPath(ctx)))
                 .withDeadlineAfter(LIST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             ::listEngines,
         ListEnginesRequest.getDefaultInstance());

@@ -4,10 +4,10 @@ package io.rhizome.node.features.engines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.features.engines.http.EngineAddress;
 import io.rhizome.node.features.engines.probe.EngineKind;
 import io.rhizome.node.features.engines.probe.EngineReport;

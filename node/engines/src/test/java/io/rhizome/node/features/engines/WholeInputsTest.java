@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.Patience;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.ErrorResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,8 +7,8 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.MethodDescriptor;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc.AdminServiceStub;
 import io.rhizome.v1.ChallengeRequest;
@@ -27,12 +27,12 @@ public final class AdminEndpoints {
   /** Covers a new connection on a thin link. The mesh ends a call to a silent peer sooner. */
   private static final long CHALLENGE_TIMEOUT_SECONDS = 60;
 
-  private final RestRoutes routes;
+  private final AdminRoutes routes;
   private final AdminServiceStub admin;
 
-  public AdminEndpoints(RestRoutes routes) {
+  public AdminEndpoints(AdminRoutes routes) {
     this.routes = routes;
-    this.admin = AdminServiceGrpc.newStub(routes.channels().local());
+    this.admin = AdminServiceGrpc.newStub(routes.local());
   }
 
   public void add() {
@@ -40,7 +40,7 @@ public final class AdminEndpoints {
         "mesh", routes.observe(query -> routes.call(admin::getOverview, overviewRequest(query))));
     routes.adminGet("explain", routes.observe(this::explain));
     // Every proof begins with this node's challenge. Strangers must not cause calls to peers.
-    HttpService ownChallenge = routes.admin().open((ctx, query) -> challenge(query));
+    HttpService ownChallenge = routes.open((ctx, query) -> challenge(query));
     HttpService peerChallenge = routes.observe(this::challenge);
     routes.adminGet(
         "challenge",
@@ -50,10 +50,10 @@ public final class AdminEndpoints {
 
     // An operator's signature authorizes each change.
 
-    routes.adminPost("nodes/{node}/load", routes.admin().open(this::load));
-    routes.adminPost("nodes/{node}/unload", routes.admin().open(this::unload));
-    routes.adminPost("nodes/{node}/remove", routes.admin().open(this::remove));
-    routes.adminPost("nodes/{node}/pause", routes.admin().open(this::pause));
+    routes.adminPost("nodes/{node}/load", routes.open(this::load));
+    routes.adminPost("nodes/{node}/unload", routes.open(this::unload));
+    routes.adminPost("nodes/{node}/remove", routes.open(this::remove));
+    routes.adminPost("nodes/{node}/pause", routes.open(this::pause));
   }
 
   private static GetOverviewRequest overviewRequest(JsonNode query) {
@@ -148,6 +148,6 @@ public final class AdminEndpoints {
   }
 
   private AdminServiceStub adminOf(NodeId node) {
-    return AdminServiceGrpc.newStub(routes.channels().to(node));
+    return AdminServiceGrpc.newStub(routes.to(node));
   }
 }

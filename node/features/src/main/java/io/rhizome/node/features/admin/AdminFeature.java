@@ -3,6 +3,7 @@ package io.rhizome.node.features.admin;
 
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.ollama.OllamaModels;
 import io.rhizome.node.features.overview.OverviewFeature;
@@ -11,7 +12,6 @@ import io.rhizome.node.features.vectors.VectorsFeature;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.node.request.serving.LoadSurvey;
 import java.util.List;
 
@@ -64,7 +64,7 @@ public final class AdminFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new AdminEndpoints(routes).add();
   }
 

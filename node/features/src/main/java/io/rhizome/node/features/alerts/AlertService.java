@@ -3,9 +3,9 @@ package io.rhizome.node.features.alerts;
 
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.UnaryReplies;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.ListAlertsRequest;
 import io.rhizome.v1.ListAlertsResponse;
@@ -31,7 +31,7 @@ public final class AlertService extends AlertServiceGrpc.AlertServiceImplBase {
     this.test = test;
   }
 
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     routes.adminGet(
         "alerts",
         routes.observe(

@@ -14,6 +14,7 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.alerts.rules.AlertOwners;
 import io.rhizome.node.features.alerts.rules.AlertPolicy;
@@ -24,7 +25,6 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -191,7 +191,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     service.addRoutes(routes);
   }
 

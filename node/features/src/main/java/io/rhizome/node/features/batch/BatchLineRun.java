@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
@@ -10,7 +11,6 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.json.BatchLine;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,8 @@
 package io.rhizome.node.features.batch;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -16,7 +18,6 @@ import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.ingress.IngressBody;
@@ -25,7 +26,6 @@ import io.rhizome.node.request.ingress.StreamBody;
 import io.rhizome.node.request.ingress.TensorBody;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.tensors.InferMessage;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.request.serving.reply.ServingError;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {

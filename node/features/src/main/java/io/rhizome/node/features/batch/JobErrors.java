@@ -3,11 +3,10 @@ package io.rhizome.node.features.batch;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.rhizome.node.core.access.AccessException;
-import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.request.ports.grpc.ErrorTrailers;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ErrorTrailers;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,11 +18,8 @@ final class JobErrors {
 
   /** Converts a failure, and logs it if it is unexpected. */
   static StatusException toStatus(Exception failure) {
-    if (failure instanceof JobException refusal) {
-      return toStatus(ServingError.of(refusal));
-    }
-    if (failure instanceof AccessException refusal) {
-      return toStatus(ServingError.of(refusal));
+    if (failure instanceof ServingException known) {
+      return toStatus(known.error());
     }
     log.error("unexpected error in a job call", failure);
     return toStatus(new ServingError(ErrorCode.INTERNAL, "internal error"));

@@ -7,13 +7,14 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.json.BatchLine;
 import io.rhizome.node.request.api.json.InferRequestReader;
@@ -22,7 +23,6 @@ import io.rhizome.node.request.api.json.RecordLines;
 import io.rhizome.node.request.ports.rest.BodyUnpacker;
 import io.rhizome.node.request.ports.rest.RestErrors;
 import io.rhizome.node.request.ports.rest.RestGuard;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +69,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
 
   /** A step of the work. */
   private interface Step {
-    void run() throws JobException, AccessException, MalformedException, RefusedException;
+    void run() throws MalformedException, ServingException;
   }
 
   @Override
@@ -236,11 +236,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
                 // An upload has no time limit, so it can outlive its key.
                 RestGuard.credentials(ctx).require(Permission.INFER);
                 step.run();
-              } catch (JobException
-                  | AccessException
-                  | MalformedException
-                  | RefusedException
-                  | RuntimeException e) {
+              } catch (ServingException | MalformedException | RuntimeException e) {
                 fail(e);
               }
             },

@@ -2,6 +2,8 @@
 package io.rhizome.node.features.batch;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.ClientCredentials;
@@ -10,8 +12,6 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStatus;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.v1.JobInfo;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

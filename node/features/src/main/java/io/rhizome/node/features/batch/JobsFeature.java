@@ -43,6 +43,7 @@ import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.ClientRoutes;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import java.io.IOException;
@@ -71,7 +72,7 @@ import org.slf4j.LoggerFactory;
  * Calls within a site have a second pool: a submission holds a job thread while it waits for them,
  * so two nodes with a shared pool could deadlock.
  */
-public final class JobsFeature implements Feature {
+public final class JobsFeature implements Feature, ClientRoutes {
   private static final Logger log = LoggerFactory.getLogger(JobsFeature.class);
   private static final Duration ITEM_TIMEOUT = Duration.ofSeconds(30);
 
@@ -329,7 +330,7 @@ public final class JobsFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addClientRoutes(RestRoutes routes) {
     new JobEndpoints(routes, tenantJobs, jobThreads).add();
   }
 

@@ -14,11 +14,11 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PolicyErrors;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
@@ -39,20 +39,18 @@ public record ConsoleEndpoints(
   /** The length of a sign-in's id, a SHA-256. */
   static final int ID_BYTES = 32;
 
-  public void addTo(RestRoutes routes) {
+  public void addTo(AdminRoutes routes) {
     routes.adminGet(
         "console",
         routes.observe(query -> CompletableFuture.supplyAsync(this::describe, routes.blocking())));
     // The id is as secret as the link, so this route needs no key.
     routes.adminPost(
         "console/sign-in",
-        routes.admin().open((ctx, body) -> CompletableFuture.completedFuture(takeSignIn(body))));
+        routes.open((ctx, body) -> CompletableFuture.completedFuture(takeSignIn(body))));
     routes.adminGet(
         "nodes/{node}/removal",
-        routes
-            .admin()
-            .guarded(
-                Permission.READ_POLICY, (ctx, query) -> planRemoval(RestRoutes.nodeInPath(ctx))));
+        routes.guarded(
+            Permission.READ_POLICY, (ctx, query) -> planRemoval(AdminRoutes.nodeInPath(ctx))));
   }
 
   /** Lists the kinds of which policy has a document, and adds the certificate for clients. */

@@ -6,12 +6,12 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.ClockReading;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ConsoleServiceGrpc;
 import io.rhizome.v1.OfferSignInRequest;
 import io.rhizome.v1.OfferSignInResponse;
@@ -61,7 +61,7 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new ConsoleEndpoints(signIns, this::mesh, node.policy(), node.membership(), this::authority)
         .addTo(routes);
   }

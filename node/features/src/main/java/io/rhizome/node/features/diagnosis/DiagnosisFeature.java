@@ -7,12 +7,12 @@ import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.core.cluster.CloneWatch;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.Report;
@@ -154,7 +154,7 @@ public final class DiagnosisFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     service.addRoutes(routes);
   }
 

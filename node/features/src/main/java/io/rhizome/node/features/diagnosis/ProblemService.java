@@ -4,10 +4,10 @@ package io.rhizome.node.features.diagnosis;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.api.json.RequestFields;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.UnaryReplies;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ProblemServiceGrpc;
@@ -27,7 +27,7 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
     this.list = list;
   }
 
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     routes.adminGet(
         "problems", routes.observe(query -> routes.call(this::listProblems, parse(query))));
   }

@@ -5,10 +5,8 @@ import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.MeshChannels;
-import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.routing.PolicyRouting;
-import io.rhizome.node.request.serving.Serving;
 import io.rhizome.store.state.StateDirectory;
 import java.util.concurrent.Executor;
 
@@ -25,10 +23,6 @@ public interface DirectoryContext extends FeatureContext {
   PolicyEnrolledMembers enrolled();
 
   MeshChannels channels();
-
-  Models models();
-
-  Serving serving();
 
   PolicyRouting routing();
 }

@@ -60,8 +60,6 @@ public final class DirectoryFeature implements Feature {
             node.runtime()::nanos);
     introductions = new Introductions(node, client, admissions, meetingPlaces, strangers, leads);
     far.attach(client);
-    node.serving().missing().setFarMembers(far);
-    node.models().setFarMembers(far);
   }
 
   /** The addresses at which a leaf may meet others. Empty unless it has lost all other sites. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.drift;
 
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.DriftQuery;
 import io.rhizome.v1.DriftServiceGrpc;
 
@@ -10,7 +10,7 @@ import io.rhizome.v1.DriftServiceGrpc;
 public final class DriftEndpoints {
   private DriftEndpoints() {}
 
-  public static void add(RestRoutes routes, DriftServiceGrpc.AsyncService service) {
+  public static void add(AdminRoutes routes, DriftServiceGrpc.AsyncService service) {
     routes.adminGet(
         "drift",
         routes.observe(

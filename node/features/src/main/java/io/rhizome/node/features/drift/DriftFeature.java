@@ -9,11 +9,11 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.drift.DriftDetector;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.DriftStatus;
 import io.rhizome.v1.DriftSubject;
 import io.rhizome.v1.Report;
@@ -168,7 +168,7 @@ public final class DriftFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     DriftEndpoints.add(routes, service);
   }
 

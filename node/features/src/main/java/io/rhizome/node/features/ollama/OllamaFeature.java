@@ -8,12 +8,13 @@ import io.rhizome.node.core.models.download.SharedTransfers;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.engines.EngineRegistry;
 import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.request.ports.rest.ClientRoutes;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** Lets the models of Ollama travel between peers, and lets clients and operators manage them. */
-public final class OllamaFeature implements Feature {
+public final class OllamaFeature implements Feature, ClientRoutes {
   private final OllamaContext node;
   private final OllamaExports exports;
   private final OllamaPeers peers;
@@ -73,7 +74,7 @@ public final class OllamaFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addClientRoutes(RestRoutes routes) {
     new OllamaEndpoints(routes, () -> models).add();
   }
 

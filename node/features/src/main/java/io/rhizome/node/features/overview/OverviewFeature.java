@@ -7,6 +7,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.reports.MeshReports;
@@ -14,7 +15,6 @@ import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -109,7 +109,7 @@ public final class OverviewFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new ReportEndpoints(routes, meshMetrics).add();
   }
 

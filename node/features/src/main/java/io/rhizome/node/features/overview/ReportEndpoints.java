@@ -2,8 +2,8 @@
 package io.rhizome.node.features.overview;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.ReportQuery;
 import io.rhizome.v1.ReportServiceGrpc;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /** The routes that translate to calls of {@link ReportService}, and the metrics of the mesh. */
 public final class ReportEndpoints {
-  private final RestRoutes routes;
+  private final AdminRoutes routes;
   private final Supplier<CompletableFuture<String>> metrics;
   private final ReportServiceGrpc.ReportServiceStub reports;
 
@@ -22,12 +22,11 @@ public final class ReportEndpoints {
    *
    * @param metrics renders the metrics of the mesh in Prometheus's text format
    */
-  public ReportEndpoints(RestRoutes routes, Supplier<CompletableFuture<String>> metrics) {
+  public ReportEndpoints(AdminRoutes routes, Supplier<CompletableFuture<String>> metrics) {
     this.routes = routes;
     this.metrics = metrics;
     this.reports =
-        ReportServiceGrpc.newStub(routes.channels().local())
-            .withMaxInboundMessageSize(Integer.MAX_VALUE);
+        ReportServiceGrpc.newStub(routes.local()).withMaxInboundMessageSize(Integer.MAX_VALUE);
   }
 
   public void add() {

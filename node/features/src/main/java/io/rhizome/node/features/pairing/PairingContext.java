@@ -5,7 +5,6 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
-import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.PolicyStore;
@@ -24,8 +23,6 @@ public interface PairingContext extends FeatureContext {
   PolicyEnrolledMembers enrolled();
 
   PolicyStore policy();
-
-  OperatorProofs proofs();
 
   EventSink events();
 }

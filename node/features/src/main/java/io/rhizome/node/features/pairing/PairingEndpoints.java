@@ -8,16 +8,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.base.text.MessageJson;
-import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.node.request.api.json.PolicyJson;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.AdminCalls;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.CodeInfo;
 import io.rhizome.v1.CreateCodeRequest;
 import io.rhizome.v1.GetCodeRequest;
@@ -31,17 +29,16 @@ import java.util.function.Supplier;
 
 /** The routes below {@code /admin/v1/pairing}, for the console. */
 public record PairingEndpoints(
-    RestRoutes routes,
-    OperatorProofs proofs,
+    AdminRoutes routes,
     Supplier<String> mesh,
     Supplier<PolicySnapshot> policy,
     LongSupplier wallMillis,
     Function<CreateCodeRequest, CompletableFuture<CodeInfo>> create) {
   public void add() {
-    var service = PairingServiceGrpc.newStub(routes.channels().local());
+    var service = PairingServiceGrpc.newStub(routes.local());
     routes.adminGet(
         "pairing/plan", routes.observe(query -> CompletableFuture.completedFuture(plan())));
-    routes.adminPost("pairing/codes", routes.admin().open(this::createCode));
+    routes.adminPost("pairing/codes", routes.open(this::createCode));
     routes.adminGet(
         "pairing/code",
         routes.observe(
@@ -72,7 +69,7 @@ public record PairingEndpoints(
   }
 
   private CompletableFuture<JsonNode> createCode(ServiceRequestContext ctx, JsonNode body) {
-    AdminCalls.requireOk(AdminCalls.proof(ctx).verify(proofs, ctx.method() + " " + ctx.path()));
+    routes.requireProof(ctx);
     RequestFields fields = new RequestFields(body, "token_secret", "api_key", "proposals");
     CreateCodeRequest.Builder request =
         CreateCodeRequest.newBuilder()

@@ -11,11 +11,11 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.paths.MemberAddresses;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.grpc.UnaryReplies;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.text.Excerpt;
 import io.rhizome.v1.CodeInfo;
 import io.rhizome.v1.CreateCodeRequest;
@@ -94,10 +94,9 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new PairingEndpoints(
             routes,
-            node.proofs(),
             () -> node.enrolled().current().mesh().orElse(""),
             node.policy()::snapshot,
             node.runtime()::wallMillis,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.placement;
 
-import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.features.placement.LocalRequests.Totals;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.MovingRates;
@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Measures the requests that enter at this node and those that run on it. Placement thread only.
  */
 final class DemandMeter {
-  private final Serving serving;
+  private final LocalRequests serving;
   private final MovingRates demand;
   private final MovingRates busySeconds;
   private final MovingRates runs;
@@ -31,9 +31,7 @@ final class DemandMeter {
 
   private volatile Runnable onActivity = () -> {};
 
-  private record Totals(long runs, long nanos) {}
-
-  DemandMeter(Serving serving, long nowNanos) {
+  DemandMeter(LocalRequests serving, long nowNanos) {
     this.serving = serving;
     demand = new MovingRates(nowNanos);
     busySeconds = new MovingRates(nowNanos);
@@ -42,7 +40,7 @@ final class DemandMeter {
 
   /** Begins or ends counting requests. */
   void setCounting(boolean counting) {
-    serving.counters().observeStarts(counting ? this::onStarted : null);
+    serving.observeStarts(counting ? this::onStarted : null);
   }
 
   /** Sets the listener for requests and for changes of the jobs. It must not block. */
@@ -96,17 +94,12 @@ final class DemandMeter {
 
     Map<VersionKey, Double> seconds = new HashMap<>();
     Map<VersionKey, Double> answered = new HashMap<>();
-    serving
-        .counters()
-        .models()
-        .forEach(
-            (model, counters) -> {
-              VersionKey key = new VersionKey(model.model(), model.version());
-              Totals now = new Totals(counters.succeeded(), counters.costNanos());
-              Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
-              seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
-              answered.put(key, (double) (now.runs() - before.runs()));
-            });
+    serving.forEachVersion(
+        (key, now) -> {
+          Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
+          seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
+          answered.put(key, (double) (now.runs() - before.runs()));
+        });
     busySeconds.update(nowNanos, seconds);
     runs.update(nowNanos, answered);
   }

@@ -6,7 +6,6 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.store.LoadRules;
 import io.rhizome.node.executor.devices.Device;
-import io.rhizome.node.request.serving.Serving;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
@@ -47,7 +46,7 @@ public final class LocalReplicas {
 
   final DemandMeter meter;
   private final Models models;
-  private final Serving serving;
+  private final LocalRequests serving;
   private final PlacementFacts facts;
   private final LivePlacementPolicy policy;
   private final CopyMarks marks;
@@ -64,7 +63,7 @@ public final class LocalReplicas {
   /** Creates the replicas of a node that is drained while the marker file exists. */
   LocalReplicas(
       Models models,
-      Serving serving,
+      LocalRequests serving,
       PlacementFacts facts,
       LivePlacementPolicy policy,
       CopyMarks marks,

@@ -8,12 +8,12 @@ import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.routing.PolicyRouting;
-import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.store.state.StateDirectory;
 import java.util.concurrent.Executor;
@@ -44,7 +44,9 @@ public interface PlacementContext extends FeatureContext {
 
   Models models();
 
-  Serving serving();
+  LocalRequests requests();
+
+  ManifestResolver manifests();
 
   EventSink events();
 

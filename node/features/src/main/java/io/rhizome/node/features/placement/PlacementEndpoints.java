@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.placement;
 
-import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.PlacementServiceGrpc;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +11,7 @@ public final class PlacementEndpoints {
   private PlacementEndpoints() {}
 
   /** Adds the route. The service may block while it surveys the nodes. */
-  public static void add(RestRoutes routes, PlacementServiceGrpc.AsyncService service) {
+  public static void add(AdminRoutes routes, PlacementServiceGrpc.AsyncService service) {
     routes.adminGet(
         "placement",
         routes.observe(

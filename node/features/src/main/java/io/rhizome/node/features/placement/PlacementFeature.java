@@ -4,11 +4,11 @@ package io.rhizome.node.features.placement;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule;
@@ -59,7 +59,7 @@ public final class PlacementFeature implements Feature {
     rules.followNames(node.names()::versions);
     CopyMarks marks = new CopyMarks(node.state(), node.runtime()::nanos);
     PlacementPeers peers = new PlacementPeers(node.peers(), node.runtime()::nanos);
-    Function<String, Holders> holders = node.serving()::holders;
+    Function<String, Holders> holders = node.requests()::holders;
     missed = new MissedWithdrawals(node.state(), node.members()::all);
     withdrawal =
         new CopyWithdrawal(
@@ -69,7 +69,7 @@ public final class PlacementFeature implements Feature {
     replicas =
         new LocalReplicas(
             node.models(),
-            node.serving(),
+            node.requests(),
             facts,
             rules,
             marks,
@@ -85,7 +85,7 @@ public final class PlacementFeature implements Feature {
     service =
         new PlacementService(
             new PlacementControl(driver, rules, replicas, facts, node.advertisement()),
-            new NamedModels(node.models(), node.names(), node.serving().missing()));
+            new NamedModels(node.models(), node.names(), node.manifests().missing()));
     node.models().setLoadRules(rules::loadRules);
     node.models().setByHand(withdrawal.byHand(node.members().far()::findAll));
     OldVersions old =
@@ -93,7 +93,7 @@ public final class PlacementFeature implements Feature {
     node.models().room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
     rules.watch(
         () -> {
-          node.serving().view().setFailover(rules);
+          node.requests().setFailover(rules);
           onRulesChange.run();
           driver.onPolicyChange();
         });
@@ -179,7 +179,7 @@ public final class PlacementFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     PlacementEndpoints.add(routes, service);
   }
 

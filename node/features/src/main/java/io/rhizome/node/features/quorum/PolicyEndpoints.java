@@ -6,10 +6,10 @@ import com.google.protobuf.ByteString;
 import com.linecorp.armeria.server.HttpService;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.request.api.json.PolicyJson;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.ProposeRequest;
@@ -20,14 +20,14 @@ import java.util.function.Supplier;
 
 /** The routes below {@code /admin/v1/policy}, for the console and scripts. */
 public final class PolicyEndpoints {
-  private final RestRoutes routes;
+  private final AdminRoutes routes;
   private final String mesh;
   private final Supplier<PolicyImage> current;
   private final Supplier<List<FleetNode>> nodes;
   private final PolicyServiceGrpc.PolicyServiceStub policy;
 
   public PolicyEndpoints(
-      RestRoutes routes,
+      AdminRoutes routes,
       String mesh,
       Supplier<PolicyImage> current,
       Supplier<List<FleetNode>> nodes) {
@@ -35,7 +35,7 @@ public final class PolicyEndpoints {
     this.mesh = mesh;
     this.current = current;
     this.nodes = nodes;
-    this.policy = PolicyServiceGrpc.newStub(routes.channels().local());
+    this.policy = PolicyServiceGrpc.newStub(routes.local());
   }
 
   public void add() {
@@ -52,17 +52,15 @@ public final class PolicyEndpoints {
         "policy/plan",
         read((image, body) -> PolicyJson.plan(mesh, image.snapshot(), body, nodes.get())));
     // An operator's signature authorizes each change.
-    routes.adminPost("policy/proposals", routes.admin().open((ctx, body) -> propose(body)));
+    routes.adminPost("policy/proposals", routes.open((ctx, body) -> propose(body)));
   }
 
   private HttpService read(BiFunction<PolicyImage, JsonNode, JsonNode> reader) {
-    return routes
-        .admin()
-        .guarded(
-            Permission.READ_POLICY,
-            (ctx, input) ->
-                CompletableFuture.supplyAsync(
-                    () -> reader.apply(current.get(), input), routes.blocking()));
+    return routes.guarded(
+        Permission.READ_POLICY,
+        (ctx, input) ->
+            CompletableFuture.supplyAsync(
+                () -> reader.apply(current.get(), input), routes.blocking()));
   }
 
   private CompletableFuture<JsonNode> propose(JsonNode body) {

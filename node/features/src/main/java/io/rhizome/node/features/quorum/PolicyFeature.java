@@ -9,6 +9,7 @@ import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.revocations.RevocationSet;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.quorum.peers.EpochExchangeService;
 import io.rhizome.node.features.quorum.peers.FeedPace;
@@ -20,7 +21,6 @@ import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -115,7 +115,7 @@ public final class PolicyFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new PolicyEndpoints(routes, mesh, service::readable, () -> FleetNode.all(members)).add();
   }
 

@@ -7,6 +7,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ServingException;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.OperatorTrust;
@@ -31,7 +33,6 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.protocol.previous.PreviousMessages;
-import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.v1.GetPolicyRequest;
@@ -139,7 +140,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .whenComplete(
                 (lost, failure) -> {
                   if (failure != null
-                      && ApiErrors.unwrap(failure) instanceof ModelException refusal) {
+                      && ApiErrors.unwrap(failure) instanceof ServingException refusal) {
                     observer.onError(
                         Status.FAILED_PRECONDITION
                             .withDescription("nothing was changed: " + refusal.getMessage())

@@ -7,10 +7,10 @@ import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.fleet.RolloutEdits;
 import io.rhizome.node.core.resources.ResourceDocument;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.request.api.json.PolicyJson;
 import io.rhizome.node.request.api.json.RequestFields;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * other.
  */
 public final class RolloutEndpoints {
-  private final RestRoutes routes;
+  private final AdminRoutes routes;
   private final Supplier<String> mesh;
   private final Supplier<CompletableFuture<ListRolloutsResponse>> status;
   private final Supplier<PolicySnapshot> policy;
@@ -33,7 +33,7 @@ public final class RolloutEndpoints {
   private final ModelNames names;
 
   public RolloutEndpoints(
-      RestRoutes routes,
+      AdminRoutes routes,
       Supplier<String> mesh,
       Supplier<CompletableFuture<ListRolloutsResponse>> status,
       Supplier<PolicySnapshot> policy,
@@ -53,14 +53,10 @@ public final class RolloutEndpoints {
         routes.observe(query -> status.get().thenApplyAsync(MessageJson::of, routes.blocking())));
     routes.adminPost(
         "rollouts/plan",
-        routes
-            .admin()
-            .guarded(
-                Permission.READ_POLICY,
-                (ctx, body) ->
-                    status
-                        .get()
-                        .thenApplyAsync(rollouts -> plan(body, rollouts), routes.blocking())));
+        routes.guarded(
+            Permission.READ_POLICY,
+            (ctx, body) ->
+                status.get().thenApplyAsync(rollouts -> plan(body, rollouts), routes.blocking())));
   }
 
   private JsonNode plan(JsonNode request, ListRolloutsResponse rollouts) {

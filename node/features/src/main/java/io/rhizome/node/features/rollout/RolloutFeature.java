@@ -8,10 +8,10 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.DutyRanks;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.scheduler.rollout.RolloutView;
 import java.util.List;
 
@@ -60,7 +60,7 @@ public final class RolloutFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new RolloutEndpoints(
             routes,
             () -> node.enrolled().current().mesh().orElse(""),

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * trusted signature. A node that was away during {@code model sign} thus needs no command. Does not
  * block.
  */
-final class SignatureRepair {
+public final class SignatureRepair {
   private static final Logger log = LoggerFactory.getLogger(SignatureRepair.class);
 
   private final Models models;
@@ -30,7 +30,7 @@ final class SignatureRepair {
   private int attempts;
   private List<SignedManifest> lastUntrusted;
 
-  SignatureRepair(
+  public SignatureRepair(
       Models models,
       ModelSource source,
       Supplier<MembershipView> membership,

@@ -6,7 +6,6 @@ import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.PolicyStore;
 import java.util.concurrent.Executor;
@@ -24,8 +23,6 @@ public interface TrustContext extends FeatureContext {
   PeerCalls peers();
 
   PolicyStore policy();
-
-  Models models();
 
   EventSink events();
 }

@@ -3,21 +3,16 @@ package io.rhizome.node.features.trust;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.mesh.PeerService;
-import io.rhizome.node.core.models.download.ModelSource;
 import io.rhizome.node.features.Feature;
-import io.rhizome.store.SignedManifest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the operators, revocations and certificates that this node's work depends on. */
@@ -26,15 +21,12 @@ public final class TrustFeature implements Feature {
 
   private final TrustContext node;
   private final PortCertificates certificates;
-  private final SignatureRepair repair;
   private final TermRenewal terms;
   private final @Nullable Certification certification;
 
-  public TrustFeature(TrustContext node, ModelSource source, PortCertificates certificates) {
+  public TrustFeature(TrustContext node, PortCertificates certificates) {
     this.node = node;
     this.certificates = certificates;
-    repair =
-        new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::current);
     terms = new TermRenewal(node, certificates);
     Path authority = node.config().identity().authority();
     certification = authority == null ? null : new Certification(node, certificates, authority);
@@ -68,25 +60,7 @@ public final class TrustFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return Stream.of(
-            untrustedModels(), Optional.ofNullable(certification).flatMap(Certification::problem))
-        .flatMap(Optional::stream)
-        .toList();
-  }
-
-  private Optional<Problem> untrustedModels() {
-    List<SignedManifest> untrusted = repair.untrusted();
-    if (untrusted.isEmpty()) {
-      return Optional.empty();
-    }
-    SignedManifest first = untrusted.get(0);
-    String more = untrusted.size() == 1 ? "" : " and " + (untrusted.size() - 1) + " more";
-    return Optional.of(
-        ProblemKind.MODEL_UNTRUSTED.ofThisNode(
-            "a revoked operator signed %s%s, which this node cannot load again"
-                .formatted(first, more),
-            "remove what you distrust, then run `rhizome model sign --signed-by %s`"
-                .formatted(NodeId.of(first.signer()).shortName())));
+    return Optional.ofNullable(certification).flatMap(Certification::problem).stream().toList();
   }
 
   @Override
@@ -95,6 +69,5 @@ public final class TrustFeature implements Feature {
       node.every(PERIOD, certification::tick);
     }
     node.every(PERIOD, terms::tick);
-    node.every(PERIOD, () -> repair.tick(node.runtime().nanos()));
   }
 }

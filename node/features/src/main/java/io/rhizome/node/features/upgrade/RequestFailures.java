@@ -2,7 +2,7 @@
 package io.rhizome.node.features.upgrade;
 
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import java.util.List;

@@ -2,7 +2,7 @@
 package io.rhizome.node.features.upgrade;
 
 import io.rhizome.node.base.text.MessageJson;
-import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.v1.UpgradeStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 public final class UpgradeEndpoint {
   private UpgradeEndpoint() {}
 
-  public static void add(RestRoutes routes, Supplier<CompletableFuture<UpgradeStatus>> status) {
+  public static void add(AdminRoutes routes, Supplier<CompletableFuture<UpgradeStatus>> status) {
     routes.adminGet(
         "upgrade",
         routes.observe(query -> status.get().thenApplyAsync(MessageJson::of, routes.blocking())));

@@ -9,7 +9,6 @@ import io.rhizome.node.core.models.support.BoundedWait;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.versions.VersionManifests;
 import io.rhizome.node.executor.example.VectorProbe;
-import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -44,7 +43,7 @@ final class Fingerprints {
     return Stream.of(
             node.models().resident().stream(),
             node.membership().get().models(),
-            node.serving().missing().absent().all().map(AbsentHolders.Holding::model))
+            node.manifests().missing().absent().all().map(AbsentHolders.Holding::model))
         .flatMap(copies -> copies)
         .filter(held -> held.model().equals(model) && !EngineResidency.isEngineModel(held))
         .toList();
@@ -79,7 +78,8 @@ final class Fingerprints {
 
   Manifest manifestOf(String model, long version) throws ModelException {
     return await(
-        node.served().manifestOf(new ModelNames.Target(model, version)),
+        node.manifests()
+            .find(model, version == 0 ? node.names().described(model, 0).version() : version),
         MANIFEST_LIMIT,
         model + ":" + version);
   }

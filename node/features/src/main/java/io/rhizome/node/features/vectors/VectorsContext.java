@@ -4,12 +4,12 @@ package io.rhizome.node.features.vectors;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.decisions.Decisions;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.request.api.ServedModels;
-import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.request.serving.names.ModelNames;
 
 /** The parts of the node that {@link VectorsFeature} uses. */
 public interface VectorsContext extends FeatureContext {
@@ -25,7 +25,7 @@ public interface VectorsContext extends FeatureContext {
 
   Models models();
 
-  Serving serving();
+  ManifestResolver manifests();
 
-  ServedModels served();
+  ModelNames names();
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.features.vectors;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.error.ApiErrors;
 import io.rhizome.node.core.models.ModelTrials;
 import io.rhizome.node.core.models.store.ReadyModel;
 import io.rhizome.node.core.models.support.ModelException;
@@ -13,7 +14,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Manifest;
@@ -74,7 +74,7 @@ public final class VectorsFeature implements Feature {
         .thenCompose(
             ready -> {
               if (replace) {
-                node.served().names().versions().switchAtOnce(name, version);
+                node.names().versions().switchAtOnce(name, version);
               }
               return node.decisions().saved().thenApply(saved -> ready);
             });
@@ -298,7 +298,7 @@ public final class VectorsFeature implements Feature {
     for (SignedManifest model : switching) {
       Manifest manifest = model.manifest();
       if (VectorProbe.embeds(manifest)) {
-        node.served().names().versions().switchForward(manifest.name(), manifest.version());
+        node.names().versions().switchForward(manifest.name(), manifest.version());
       }
     }
     node.decisions().saved().join();
@@ -314,7 +314,7 @@ public final class VectorsFeature implements Feature {
       if (change.body() != null) {
         rules.check(VersionChoice.of(change.key(), change.body()), replace);
       } else if (!replace && !keepsDocument(change, changes)) {
-        long decided = node.served().names().versions().decided(name);
+        long decided = node.names().versions().decided(name);
         if (decided != 0) {
           rules.checkMove(name, name, decided);
         }
@@ -345,9 +345,9 @@ public final class VectorsFeature implements Feature {
     /** A name that no holder serves, as after an unload, keeps the vectors of its newest copy. */
     @Override
     public Optional<Target> current(String name) {
-      Target now = node.served().names().current(name, 0);
+      Target now = node.names().current(name, 0);
       List<Long> versions = versionsOf(now.model());
-      long version = node.served().names().described(name, 0).version();
+      long version = node.names().described(name, 0).version();
       return (versions.contains(version)
               ? Optional.of(version)
               : versions.stream().max(Long::compare))
@@ -358,7 +358,7 @@ public final class VectorsFeature implements Feature {
       try {
         Fingerprints.await(
             CompletableFuture.allOf(
-                node.decisions().heard(), node.served().far().findModel(model, 0)),
+                node.decisions().heard(), node.manifests().missing().far().findModel(model, 0)),
             LOOKUP_LIMIT,
             model);
       } catch (ModelException e) {

@@ -3,12 +3,12 @@ package io.rhizome.node.features.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

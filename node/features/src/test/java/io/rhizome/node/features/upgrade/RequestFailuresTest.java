@@ -4,7 +4,7 @@ package io.rhizome.node.features.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import java.util.List;
 import java.util.SortedMap;

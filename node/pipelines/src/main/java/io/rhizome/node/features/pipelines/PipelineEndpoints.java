@@ -11,9 +11,9 @@ import io.rhizome.node.base.text.MessageJson;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.Role;
 import io.rhizome.node.executor.image.MediaFormat;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.request.ports.rest.AdminCalls;
 import io.rhizome.node.request.ports.rest.RestGuard;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ListPipelinesResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -26,15 +26,14 @@ import java.util.function.Supplier;
  * @param frames finds a pipeline's latest frame; its second argument is true for a viewer
  */
 public record PipelineEndpoints(
-    RestRoutes routes,
+    AdminRoutes routes,
     Supplier<CompletableFuture<ListPipelinesResponse>> list,
     BiFunction<String, Boolean, CompletableFuture<PipelineFrame>> frames) {
 
   public void add() {
     routes.adminGet("pipelines", routes.observe(query -> list.get().thenApply(MessageJson::of)));
     routes.adminGet(
-        "pipelines/{name}/frame",
-        routes.admin().guarded(Permission.OBSERVE, (ctx, query) -> frame(ctx)));
+        "pipelines/{name}/frame", routes.guarded(Permission.OBSERVE, (ctx, query) -> frame(ctx)));
   }
 
   /** A port that needs no keys still shows no frames without one. */

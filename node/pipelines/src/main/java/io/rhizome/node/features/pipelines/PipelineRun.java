@@ -2,6 +2,10 @@
 package io.rhizome.node.features.pipelines;
 
 import io.rhizome.gossip.Backoff;
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.WorkerThread;
 import io.rhizome.node.core.resources.PipelineSpec;
@@ -11,10 +15,6 @@ import io.rhizome.node.features.pipelines.sources.Frame;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.steps.PayloadFields.Fit;
 import io.rhizome.node.features.pipelines.steps.StepResult;
-import io.rhizome.node.request.api.ApiErrors;
-import io.rhizome.node.request.api.RefusedException;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.lang.ref.SoftReference;
 import java.util.List;
 import java.util.Objects;

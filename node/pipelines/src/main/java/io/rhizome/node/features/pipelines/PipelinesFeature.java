@@ -5,11 +5,11 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.AdminRoutes;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.pipelines.previous.PreviousQueues;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.request.ports.grpc.PublicService;
-import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.v1.ListPipelinesRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class PipelinesFeature implements Feature {
   }
 
   @Override
-  public void addRoutes(RestRoutes routes) {
+  public void addRoutes(AdminRoutes routes) {
     new PipelineEndpoints(routes, () -> views.list(ALL), views::frame).add();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api;
 
+import io.rhizome.node.base.error.ApiErrors;
 import io.rhizome.node.core.decisions.NameVersions;
 import io.rhizome.node.core.models.FileVerification;
 import io.rhizome.node.core.models.MissingModels;

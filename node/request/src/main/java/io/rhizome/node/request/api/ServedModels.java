@@ -3,6 +3,8 @@ package io.rhizome.node.request.api;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.ManifestResolver;
@@ -28,8 +30,6 @@ import io.rhizome.node.protocol.inference.ServerMetadataResponse;
 import io.rhizome.node.protocol.inference.StatisticDuration;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
@@ -116,6 +116,10 @@ public final class ServedModels {
       throws MalformedException {
     Target wanted = described(name, version);
     return far().findModel(wanted.model(), wanted.version());
+  }
+
+  public ManifestResolver manifests() {
+    return manifests;
   }
 
   /** Returns the resolver of model names and aliases. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.access.Access.Permit;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.PromptSize;
@@ -11,8 +13,6 @@ import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.request.api.openai.AnswerMeter;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.TrialRequest;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.stats.TokenCounters;
 import io.rhizome.scheduler.Priority;

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.api.ApiErrors;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.access.Access.Permit;
 import io.rhizome.node.core.access.AccessException;
@@ -10,8 +14,6 @@ import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.ApiErrors;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.AttachedFrame;
@@ -23,8 +25,6 @@ import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.names.TrialRequest;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Request;
@@ -145,7 +145,7 @@ final class EnteringRequest {
     try {
       parts.access().requireModel(caller.tenant(), governedTarget().names());
     } catch (AccessException e) {
-      parts.serving().counters().addFailed(ErrorCode.of(e.reason()));
+      parts.serving().counters().addFailed(e.error().code());
       throw e;
     }
   }

@@ -3,13 +3,13 @@ package io.rhizome.node.request.ingress;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.openai.CompletionReader;
 import io.rhizome.node.request.api.openai.TextGeneration;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.names.TrialRequest;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

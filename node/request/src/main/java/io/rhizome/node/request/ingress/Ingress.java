@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.Access;
@@ -9,15 +12,12 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.Priority;
 import java.util.Map;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 
 /**
  * A request as its protocol received it. The {@link Ingress} decides whether, when and on which

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.json.OpenInferenceJson;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;

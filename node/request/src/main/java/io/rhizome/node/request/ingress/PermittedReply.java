@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.access.Access.Permit;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.InputStream;
 
 /** Releases a request's permit before it passes on the reply. */

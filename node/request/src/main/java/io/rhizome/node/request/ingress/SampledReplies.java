@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.InboundStream;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.Request;
 import java.io.ByteArrayOutputStream;

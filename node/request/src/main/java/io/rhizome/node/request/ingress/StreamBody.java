@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 
 /** A request in an engine's own protocol, whose answer comes back as a stream of bytes. */
 public interface StreamBody extends IngressBody {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.TrialRequest;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
@@ -15,17 +19,13 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.ApiErrors;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.openai.TaskRequest;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.node.request.serving.names.TrialRequest;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import java.io.IOException;

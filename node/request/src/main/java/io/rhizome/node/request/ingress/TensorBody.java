@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import java.util.Map;

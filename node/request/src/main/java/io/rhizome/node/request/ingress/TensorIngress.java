@@ -2,6 +2,7 @@
 package io.rhizome.node.request.ingress;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.AccessException;
@@ -9,7 +10,6 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.openai.TextGeneration;
 import io.rhizome.node.request.serving.AttachedFrame;

@@ -3,12 +3,12 @@ package io.rhizome.node.request.serving;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.DispatchError.Kind;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.request.serving.names.TrialRequest;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.Request;
 import java.util.Objects;
 import java.util.function.Consumer;

@@ -3,6 +3,8 @@ package io.rhizome.node.request.serving;
 
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.protobuf.ProtoUtils;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.models.store.ModelUse;
 import io.rhizome.node.core.models.store.ReadyModel;
 import io.rhizome.node.executor.Executor;
@@ -15,8 +17,6 @@ import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.share.InferRows;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.scheduler.Priority;

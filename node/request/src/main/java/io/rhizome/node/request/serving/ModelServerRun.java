@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
@@ -13,8 +15,6 @@ import io.rhizome.node.core.models.store.ModelUse;
 import io.rhizome.node.core.models.store.ReadyModel;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.scheduler.Step;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;

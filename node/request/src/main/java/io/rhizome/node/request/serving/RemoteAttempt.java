@@ -3,11 +3,11 @@ package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;

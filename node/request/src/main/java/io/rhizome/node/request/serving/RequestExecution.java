@@ -2,6 +2,8 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
@@ -10,8 +12,6 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.share.RowsAnswer;
 import io.rhizome.node.request.serving.tensors.RequestCosts;
 import io.rhizome.node.request.serving.view.RouterPayloads;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.scheduler.ModelRunTimes;
 import java.util.function.LongSupplier;

@@ -6,6 +6,8 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
@@ -21,9 +23,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
@@ -422,7 +422,7 @@ public final class Serving {
     try {
       access.requireModel(request.client().tenant(), request.names());
     } catch (AccessException e) {
-      return ServingError.of(e);
+      return e.error();
     }
     String objection = routing.objectionToSenders(request, self);
     if (objection != null) {

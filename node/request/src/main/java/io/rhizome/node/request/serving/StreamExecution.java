@@ -2,6 +2,8 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -14,8 +16,6 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.share.RowsAnswer;
 import io.rhizome.node.request.serving.stats.ModelCounters;

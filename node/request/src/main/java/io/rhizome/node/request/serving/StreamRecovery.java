@@ -3,12 +3,12 @@ package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import java.util.Objects;

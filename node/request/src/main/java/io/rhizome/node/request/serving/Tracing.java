@@ -2,8 +2,8 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Request;
 import java.util.function.Function;

@@ -2,10 +2,10 @@
 package io.rhizome.node.request.telemetry;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.Tracing;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Request;
 import io.rhizome.text.Printable;

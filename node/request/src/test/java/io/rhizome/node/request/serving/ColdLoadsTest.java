@@ -3,7 +3,7 @@ package io.rhizome.node.request.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.base.error.ServingError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

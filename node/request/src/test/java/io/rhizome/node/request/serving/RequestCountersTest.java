@@ -6,11 +6,11 @@ import static io.rhizome.node.request.serving.ServingFixture.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.stats.LatencyHistogram;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.node.request.serving.stats.ModelCounters.Reason;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.core.access.TestPolicy;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
@@ -12,7 +13,6 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.request.routing.PolicyRouting;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.routers.Routers;

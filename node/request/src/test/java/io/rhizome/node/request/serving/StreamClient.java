@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.StreamHandle;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

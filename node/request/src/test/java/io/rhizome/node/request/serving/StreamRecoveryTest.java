@@ -4,11 +4,11 @@ package io.rhizome.node.request.serving;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import java.time.Duration;
@@ -94,7 +94,7 @@ class StreamRecoveryTest {
 
   @Test
   void givesUpOnARequestThatCrashesEveryEngine() {
-    for (int i = 0; i < Continuation.MAX_CONTINUATIONS; i++) {
+    for (int i = 0; i < RouteLimits.MAX_CONTINUATIONS; i++) {
       fail(ErrorCode.MAY_HAVE_RUN);
       answer(" more");
     }

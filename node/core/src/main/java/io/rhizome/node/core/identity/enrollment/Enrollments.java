@@ -3,7 +3,7 @@ package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.core.members.EnrollmentView;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Roster;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * The mesh's members at one policy version. A leaf that {@linkplain PolicySnapshot#lacksFarNodes
  * lacks far nodes} has only those of them that it has learned. Immutable.
  */
-public final class Enrollments implements EnrolledMembers {
+public final class Enrollments implements EnrollmentView {
   /** No members. */
   public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY, List.of(), 0);
 
@@ -166,6 +166,7 @@ public final class Enrollments implements EnrolledMembers {
   }
 
   /** A number that grows with each change of the members, also if policy has not committed it. */
+  @Override
   public long revision() {
     return policy.version() + amendments;
   }
@@ -257,11 +258,13 @@ public final class Enrollments implements EnrolledMembers {
   }
 
   /** The admitted nodes, ordered by id. */
+  @Override
   public Collection<Roster.Entry> nodes() {
     return Collections.unmodifiableCollection(nodes.values());
   }
 
   /** The admitted operators, ordered by id. */
+  @Override
   public Collection<Roster.Entry> operators() {
     return Collections.unmodifiableCollection(operators.values());
   }
@@ -323,6 +326,7 @@ public final class Enrollments implements EnrolledMembers {
   }
 
   /** Returns a node's entry if it may not serve some tenant or model, and otherwise null. */
+  @Override
   public Roster.@Nullable Entry limited(NodeId node) {
     return limited.isEmpty() ? null : limited.get(node);
   }

@@ -4,12 +4,12 @@ package io.rhizome.node.core.identity.enrollment;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.ResourceKey;
 import java.security.PublicKey;
-import java.util.List;
 import java.util.SortedMap;
 
 /**
@@ -17,8 +17,6 @@ import java.util.SortedMap;
  * {@link RightsJson} if the node's rights are limited.
  */
 public final class EntryBody {
-  /** The labels that can be set only at enrollment. */
-  public static final List<String> LABELS = List.of("region", "security", "site", "tier");
 
   /**
    * The value of the label {@code rights}, which marks a limited node. Release 0.4 ignores unknown
@@ -38,9 +36,10 @@ public final class EntryBody {
         .labels()
         .forEach(
             (label, value) -> {
-              if (!LABELS.contains(label)) {
+              if (!EnrolledMembers.LABELS.contains(label)) {
                 throw new IllegalArgumentException(
-                    "label '%s' is not one of %s".formatted(label, String.join(", ", LABELS)));
+                    "label '%s' is not one of %s"
+                        .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
               }
               labels.put(label, EnrollmentJson.requireName("label " + label, value));
             });

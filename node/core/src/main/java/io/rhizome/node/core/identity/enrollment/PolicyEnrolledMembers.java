@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.core.members.EnrollmentSource;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -22,7 +23,7 @@ import java.util.function.UnaryOperator;
  * The current membership according to this node's policy and revocations. Thread-safe and
  * non-blocking.
  */
-public final class PolicyEnrolledMembers implements EnrolledMembers {
+public final class PolicyEnrolledMembers implements EnrolledMembers, EnrollmentSource {
   private final List<Consumer<Enrollments>> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> upgradeFinished = new CompletableFuture<>();
   private volatile Enrollments current;
@@ -35,6 +36,7 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   }
 
   /** Returns the current membership. */
+  @Override
   public Enrollments current() {
     return current;
   }
@@ -49,6 +51,7 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
    * its founding. Until then, a node writes only what 0.6 reads or safely ignores. Once true, it
    * stays true.
    */
+  @Override
   public boolean isUpgradeFinished() {
     return upgradeFinished.isDone();
   }
@@ -119,6 +122,11 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
     current = next;
     noteFinishedUpgrade(next);
     listeners.forEach(listener -> listener.accept(next));
+  }
+
+  @Override
+  public void watch(Runnable listener) {
+    onChange(enrollments -> listener.run());
   }
 
   @Override

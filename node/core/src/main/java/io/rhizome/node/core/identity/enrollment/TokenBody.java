@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.ResourceKey;
 import java.util.ArrayList;
@@ -41,10 +42,10 @@ public record TokenBody(
     }
     labels.forEach(
         (label, values) -> {
-          if (!EntryBody.LABELS.contains(label)) {
+          if (!EnrolledMembers.LABELS.contains(label)) {
             throw new IllegalArgumentException(
                 "label '%s' is not one of %s"
-                    .formatted(label, String.join(", ", EntryBody.LABELS)));
+                    .formatted(label, String.join(", ", EnrolledMembers.LABELS)));
           }
           if (values.isEmpty() || values.size() > MAX_VALUES) {
             throw new IllegalArgumentException(

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.models.support;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
+
 /** The failure of a model operation. The message is meant for the operator. */
-public final class ModelException extends Exception {
+public final class ModelException extends ServingException {
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure. Each maps to one gRPC and one HTTP status. */
@@ -36,7 +40,7 @@ public final class ModelException extends Exception {
   private final Code code;
 
   public ModelException(Code code, String message) {
-    super(message);
+    super(message, null);
     this.code = code;
   }
 
@@ -48,5 +52,19 @@ public final class ModelException extends Exception {
   /** The kind of failure. */
   public Code code() {
     return code;
+  }
+
+  @Override
+  public ServingError error() {
+    ErrorCode forClients =
+        switch (code) {
+          case NOT_FOUND -> ErrorCode.UNKNOWN_MODEL;
+          case INVALID, LOCAL_FAULT, CONFLICT, STILL_LOADED -> ErrorCode.INVALID;
+          case FORBIDDEN, UNTRUSTED -> ErrorCode.FORBIDDEN;
+          case FULL, OUT_OF_MEMORY -> ErrorCode.NO_ROOM;
+          case STORAGE -> ErrorCode.INTERNAL;
+          case UNAVAILABLE -> ErrorCode.UNAVAILABLE;
+        };
+    return new ServingError(forClients, String.valueOf(getMessage()));
   }
 }

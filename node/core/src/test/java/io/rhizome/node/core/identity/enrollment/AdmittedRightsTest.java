@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.mesh.v1.JoinRequest;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
@@ -159,7 +160,7 @@ final class AdmittedRightsTest {
     JsonNode labels = EnrollmentJson.read(admission, mesh.body(admission)).get("labels");
     assertThat(EnrollmentJson.texts(labels).keySet())
         .isNotEmpty()
-        .doesNotContainAnyElementsOf(EntryBody.LABELS);
+        .doesNotContainAnyElementsOf(EnrolledMembers.LABELS);
   }
 
   @Test

@@ -297,7 +297,6 @@ final class RestFixture implements AutoCloseable {
                   routes ->
                       new PairingEndpoints(
                               routes,
-                              proofs,
                               () -> "mesh",
                               policy.store()::snapshot,
                               System::currentTimeMillis,

@@ -2,9 +2,9 @@
 package io.rhizome.node.features.engines.context;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.features.engines.translate.Fields;
 import io.rhizome.node.features.engines.translate.OllamaErrors;
 import io.rhizome.node.protocol.Reason;

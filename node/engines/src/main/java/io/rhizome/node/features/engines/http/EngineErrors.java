@@ -2,9 +2,9 @@
 package io.rhizome.node.features.engines.http;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.protocol.Reason;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

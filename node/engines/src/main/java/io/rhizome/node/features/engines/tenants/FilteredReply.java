@@ -3,10 +3,10 @@ package io.rhizome.node.features.engines.tenants;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.util.Locale;
 import java.util.Map;

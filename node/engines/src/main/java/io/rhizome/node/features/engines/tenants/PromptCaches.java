@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines.tenants;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
@@ -10,7 +11,6 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.engines.WholeAnswer;

@@ -3,11 +3,11 @@ package io.rhizome.node.features.engines.translate;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.engines.TokenizerCall;
 import java.util.Arrays;

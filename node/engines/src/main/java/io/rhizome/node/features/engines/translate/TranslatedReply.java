@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.translate;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
 import io.rhizome.node.core.engines.EngineListener;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.io.ByteArrayOutputStream;

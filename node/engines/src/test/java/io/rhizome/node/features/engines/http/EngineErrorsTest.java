@@ -4,8 +4,8 @@ package io.rhizome.node.features.engines.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineFailure;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.protocol.Reason;
 import java.util.Map;
 import java.util.Objects;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
-import io.rhizome.node.core.engines.ErrorResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,13 +2,13 @@
 package io.rhizome.node.features.alerts.rules;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.reports.Latencies;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.text.Durations;
 import io.rhizome.v1.AlertInfo;
 import io.rhizome.v1.ModelReport;

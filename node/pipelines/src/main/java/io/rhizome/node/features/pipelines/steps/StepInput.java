@@ -3,6 +3,7 @@ package io.rhizome.node.features.pipelines.steps;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.image.YuvImage;
@@ -12,7 +13,6 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.openai.TextGeneration;
 import io.rhizome.node.request.serving.AttachedFrame;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.error.ApiErrors;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
-import io.rhizome.node.request.api.ApiErrors;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,9 +2,9 @@
 package io.rhizome.node.request.api.json;
 
 import com.google.common.primitives.Bytes;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.text.TextReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package io.rhizome.node.request.api.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.math.BigDecimal;

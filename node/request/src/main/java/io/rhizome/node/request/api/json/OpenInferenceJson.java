@@ -3,6 +3,7 @@ package io.rhizome.node.request.api.json;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.executor.Tensor;
@@ -11,7 +12,6 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
-import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.base.error.RefusedException;
 
 /**
  * A request size limit.

@@ -3,10 +3,10 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;

@@ -3,6 +3,8 @@ package io.rhizome.node.request.api.openai;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
@@ -16,8 +18,6 @@ import io.rhizome.node.request.api.VersionSuffix;
 import io.rhizome.node.request.serving.EngineDetails;
 import io.rhizome.node.request.serving.EngineNames;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.text.Suggestions;
 import java.util.Comparator;

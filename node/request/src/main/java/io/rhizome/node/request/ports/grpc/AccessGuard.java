@@ -13,6 +13,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.base.error.ErrorTrailers;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.ClientCredentials;
@@ -23,7 +25,6 @@ import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.access.ProxiedAddress;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.OperatorProofs;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -138,7 +139,7 @@ public final class AccessGuard implements ServerInterceptor {
 
   /** Closes a call with the status that corresponds to a denial. */
   static void refuse(ServerCall<?, ?> call, AccessException refusal) {
-    ServingError error = ServingError.of(refusal);
+    ServingError error = refusal.error();
     call.close(
         Status.fromCode(error.code().grpc()).withDescription(error.message()),
         ErrorTrailers.of(error));

@@ -20,16 +20,17 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.identity.ReceivedProof;
+import io.rhizome.node.features.AdminRoutes.Handler;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.RequestFields;
 import io.rhizome.node.request.api.json.SizeLimit;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,13 +57,6 @@ public final class AdminCalls {
   private final OperatorProofs proofs;
   private final InFlightBytes inFlight;
   private final RestErrors errors;
-
-  /** Handles a call on the event loop. An {@link IllegalArgumentException} rejects the input. */
-  @FunctionalInterface
-  public interface Handler {
-    /** Answers the query of a GET, or the body of a POST. */
-    CompletableFuture<? extends JsonNode> handle(ServiceRequestContext ctx, JsonNode input);
-  }
 
   /** The budget that a body counts against, and the additional charge for its parsed form. */
   private record Memory(InFlightBytes budget, long parsedBytesPerByte) {}

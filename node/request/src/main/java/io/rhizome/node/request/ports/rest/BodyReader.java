@@ -12,15 +12,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.compression.DecompressionException;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.error.ServingException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.AccessException;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.SizeLimit;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -181,7 +181,7 @@ final class BodyReader implements Subscriber<HttpObject> {
         unpacker.unpack(data.array(), this::append);
       }
       hold.received(data.length());
-    } catch (MalformedException | RefusedException | JobException | DecompressionException e) {
+    } catch (MalformedException | ServingException | DecompressionException e) {
       refuse(e);
     }
   }
@@ -216,7 +216,7 @@ final class BodyReader implements Subscriber<HttpObject> {
         RefusedException.reserveOrThrow(hold, bytes.length);
       }
     } catch (AccessException e) {
-      throw new RefusedException(ServingError.of(e));
+      throw new RefusedException(e.error());
     }
   }
 
@@ -286,7 +286,7 @@ final class BodyReader implements Subscriber<HttpObject> {
       Body whole = new Body(bytes, hold);
       bytes = NOTHING;
       result.complete(whole);
-    } catch (MalformedException | RefusedException | JobException | DecompressionException e) {
+    } catch (MalformedException | ServingException | DecompressionException e) {
       fail(e);
     }
   }

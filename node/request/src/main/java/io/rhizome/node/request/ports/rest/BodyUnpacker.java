@@ -8,9 +8,8 @@ import com.linecorp.armeria.common.encoding.StreamDecoder;
 import com.linecorp.armeria.common.encoding.StreamDecoderFactory;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.compression.DecompressionException;
-import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.base.error.ServingException;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.text.Excerpt;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +30,7 @@ public final class BodyUnpacker implements AutoCloseable {
 
   /** Consumes decompressed data. */
   public interface Sink {
-    void accept(byte[] part) throws MalformedException, RefusedException, JobException;
+    void accept(byte[] part) throws MalformedException, ServingException;
   }
 
   /** Selects the decoder by {@code Content-Encoding}. */
@@ -66,8 +65,7 @@ public final class BodyUnpacker implements AutoCloseable {
     return decoder == null;
   }
 
-  public void unpack(byte[] packed, Sink sink)
-      throws MalformedException, RefusedException, JobException {
+  public void unpack(byte[] packed, Sink sink) throws MalformedException, ServingException {
     if (decoder == null) {
       sink.accept(packed);
       return;
@@ -79,7 +77,7 @@ public final class BodyUnpacker implements AutoCloseable {
   }
 
   /** Flushes the decoder at the end of the body. */
-  public void end(Sink sink) throws MalformedException, RefusedException, JobException {
+  public void end(Sink sink) throws MalformedException, ServingException {
     if (decoder != null && !ended) {
       ended = true;
       writePart(decoder.finish(), sink);
@@ -87,7 +85,7 @@ public final class BodyUnpacker implements AutoCloseable {
   }
 
   private static void writePart(HttpData part, Sink sink)
-      throws MalformedException, RefusedException, JobException {
+      throws MalformedException, ServingException {
     try (part) {
       if (!part.isEmpty()) {
         sink.accept(part.array());

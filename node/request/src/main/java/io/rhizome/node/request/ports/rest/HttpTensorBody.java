@@ -2,11 +2,11 @@
 package io.rhizome.node.request.ports.rest;
 
 import com.linecorp.armeria.common.RequestHeaders;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferBody;
 import io.rhizome.node.request.api.json.InferRequestReader;
 import io.rhizome.node.request.api.json.OutputForms;

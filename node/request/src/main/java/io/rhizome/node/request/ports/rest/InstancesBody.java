@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InstancesReader;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ingress.TensorBody;

@@ -5,11 +5,11 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.request.ingress.Ingress;
 import io.rhizome.node.request.ingress.RequestHints;
 import io.rhizome.node.request.ports.rest.connection.RestConnections;
-import io.rhizome.node.request.serving.reply.ServingError;
 import org.jspecify.annotations.Nullable;
 
 /**

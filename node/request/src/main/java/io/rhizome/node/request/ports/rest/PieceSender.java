@@ -6,8 +6,8 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.error.ServingException;
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.jobs.JobException;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,7 +29,7 @@ public final class PieceSender {
   /** Makes a body's pieces. Blocks. */
   public interface Pieces {
     /** Returns the next piece: empty at the end, null if no memory is available yet. */
-    byte @Nullable [] next() throws IOException, JobException;
+    byte @Nullable [] next() throws IOException, ServingException;
   }
 
   /** Creates a sender that produces pieces on {@code threads}. */
@@ -70,7 +70,7 @@ public final class PieceSender {
     byte[] piece;
     try {
       piece = out.isOpen() ? pieces.next() : new byte[0];
-    } catch (IOException | JobException | RuntimeException e) {
+    } catch (IOException | ServingException | RuntimeException e) {
       log.warn("aborting a response: {}", e.getMessage());
       out.close(e);
       return;

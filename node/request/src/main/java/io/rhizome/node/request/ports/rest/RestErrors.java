@@ -22,12 +22,12 @@ import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.handler.codec.compression.DecompressionException;
 import io.netty.util.AttributeKey;
-import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.api.openai.ApiRoute;
 import io.rhizome.node.request.api.openai.ApiStyle;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
 import org.jspecify.annotations.Nullable;
 

@@ -9,6 +9,8 @@ import io.grpc.StatusRuntimeException;
 import io.netty.channel.Channel;
 import io.netty.util.AsciiString;
 import io.netty.util.AttributeKey;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
@@ -19,8 +21,6 @@ import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.access.ProxiedAddress;
 import io.rhizome.node.core.identity.OperatorProofs;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.InputException;
 import java.net.SocketAddress;
 import java.util.List;
@@ -73,7 +73,7 @@ public final class RestGuard {
         ctx.setAttr(CALLER, credentials.require(permission));
         ctx.setAttr(CREDENTIALS, credentials);
       } catch (AccessException e) {
-        return RestErrors.respond(ctx, ServingError.of(e));
+        return RestErrors.respond(ctx, e.error());
       } catch (StatusRuntimeException e) {
         return RestErrors.respond(ctx, AdminCalls.errorOf(e.getStatus()));
       } catch (InputException e) {
@@ -85,8 +85,12 @@ public final class RestGuard {
   }
 
   /** Verifies and consumes the proof of the request's method and path. */
-  private ClientCredentials ofOperator(ServiceRequestContext ctx) {
+  void requireProof(ServiceRequestContext ctx) {
     AdminCalls.requireOk(AdminCalls.proof(ctx).verify(proofs, ctx.method() + " " + ctx.path()));
+  }
+
+  private ClientCredentials ofOperator(ServiceRequestContext ctx) {
+    requireProof(ctx);
     return ClientCredentials.ofOperator(authenticator, ctx.remoteAddress());
   }
 

@@ -2,9 +2,9 @@
 package io.rhizome.node.request.ports.rest;
 
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.api.openai.TeiRequest;

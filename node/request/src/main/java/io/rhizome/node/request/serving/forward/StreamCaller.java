@@ -9,8 +9,8 @@ import io.rhizome.mesh.v1.HttpHead;
 import io.rhizome.mesh.v1.HttpRequest;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
+import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.request.serving.Forwarder.StreamResult;
 

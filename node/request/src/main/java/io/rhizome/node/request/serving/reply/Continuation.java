@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.reply;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.core.engines.EngineRequest;
 import java.util.Locale;
 import java.util.Map;
@@ -11,9 +12,6 @@ import java.util.Optional;
  * knows the formats, which serving does not. Calls come one at a time, and do not block.
  */
 public interface Continuation {
-  /** Bounds the engines that one request can crash. */
-  int MAX_CONTINUATIONS = 3;
-
   /** What became of a stream that broke off. The names are labels of a metric. */
   enum Outcome {
     CONTINUED,

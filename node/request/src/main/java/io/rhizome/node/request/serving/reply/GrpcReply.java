@@ -4,6 +4,7 @@ package io.rhizome.node.request.serving.reply;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.RequestTiming;

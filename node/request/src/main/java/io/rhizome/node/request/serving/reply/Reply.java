@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.reply;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.RequestTiming;
 import java.io.InputStream;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.reply;
 
+import io.rhizome.node.base.error.ServingError;
 import java.util.Map;
 
 /**

@@ -2,12 +2,12 @@
 package io.rhizome.node.request.serving.share;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;

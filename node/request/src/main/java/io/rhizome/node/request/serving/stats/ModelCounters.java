@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.stats;
 
-import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.base.error.ErrorCode;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;

@@ -2,9 +2,9 @@
 package io.rhizome.node.request.serving.stats;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.request.serving.reply.Continuation;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import java.util.Locale;

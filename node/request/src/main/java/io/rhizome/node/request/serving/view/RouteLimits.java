@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.view;
 
-import io.rhizome.node.request.serving.reply.Continuation;
-
 /**
  * The timeout and retry limits of a request.
  *
@@ -21,6 +19,9 @@ public record RouteLimits(
     boolean continueStreams,
     boolean shareRequests,
     boolean mayTruncate) {
+  /** Bounds the engines that one request can crash. */
+  public static final int MAX_CONTINUATIONS = 3;
+
   /** No limits beyond the node's own. */
   public static final RouteLimits NONE =
       new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE, true, true, false);
@@ -43,8 +44,6 @@ public record RouteLimits(
 
   /** Returns how often a stream may move to another engine. */
   public int maxContinuations() {
-    return continueStreams && repeatable
-        ? Math.min(Continuation.MAX_CONTINUATIONS, maxAttempts - 1)
-        : 0;
+    return continueStreams && repeatable ? Math.min(MAX_CONTINUATIONS, maxAttempts - 1) : 0;
   }
 }

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.api.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
+import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
-import io.rhizome.node.request.api.RefusedException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -3,8 +3,8 @@ package io.rhizome.node.request.api.openai;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

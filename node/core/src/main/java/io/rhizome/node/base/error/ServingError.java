@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.request.serving.reply;
+package io.rhizome.node.base.error;
 
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.core.access.AccessException;
-import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import java.util.Set;
@@ -82,18 +79,6 @@ public record ServingError(
         };
     return new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage()))
         .because(reasons);
-  }
-
-  /** Converts an access denial. */
-  public static ServingError of(AccessException refusal) {
-    return new ServingError(
-        ErrorCode.of(refusal.reason()), String.valueOf(refusal.getMessage()), refusal.retryNanos());
-  }
-
-  /** Converts the failure of a job operation. */
-  public static ServingError of(JobException refusal) {
-    return new ServingError(ErrorCode.of(refusal.code()), String.valueOf(refusal.getMessage()))
-        .because(refusal.isStoreStarting() ? Set.of(Reason.JOB_STORE_STARTING) : Set.of());
   }
 
   public ServingError {

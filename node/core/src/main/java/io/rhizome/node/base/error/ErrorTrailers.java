@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.request.ports.grpc;
+package io.rhizome.node.base.error;
 
 import io.grpc.Metadata;
 import io.rhizome.node.protocol.Reasons;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

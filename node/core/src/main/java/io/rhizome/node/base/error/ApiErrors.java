@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.request.api;
+package io.rhizome.node.base.error;
 
-import io.rhizome.node.core.access.AccessException;
-import io.rhizome.node.core.models.support.ModelException;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
@@ -34,17 +29,8 @@ public final class ApiErrors {
     if (cause instanceof MalformedException malformed) {
       return new ServingError(ErrorCode.INVALID, message).because(malformed.reasons());
     }
-    if (cause instanceof RefusedException refused) {
-      return refused.error();
-    }
-    if (cause instanceof ModelException model) {
-      return new ServingError(ErrorCode.of(model.code()), message);
-    }
-    if (cause instanceof JobException job) {
-      return ServingError.of(job);
-    }
-    if (cause instanceof AccessException refusal) {
-      return ServingError.of(refusal);
+    if (cause instanceof ServingException known) {
+      return known.error();
     }
     if (cause instanceof RejectedExecutionException) {
       return new ServingError(ErrorCode.OVERLOADED, "the node's threads are busy; retry later");

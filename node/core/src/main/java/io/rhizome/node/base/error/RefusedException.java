@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.request.api;
+package io.rhizome.node.base.error;
 
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.request.serving.reply.ErrorCode;
-import io.rhizome.node.request.serving.reply.ServingError;
 
 /** A rejected request. The message is sent to the client. */
-public final class RefusedException extends Exception {
+public final class RefusedException extends ServingException {
   private static final long serialVersionUID = 1L;
 
   private final transient ServingError error;
@@ -16,7 +14,7 @@ public final class RefusedException extends Exception {
   }
 
   public RefusedException(ServingError error) {
-    super(error.message());
+    super(error.message(), null);
     this.error = error.with(null);
   }
 
@@ -37,7 +35,7 @@ public final class RefusedException extends Exception {
     }
   }
 
-  /** Returns the answer for the client. */
+  @Override
   public ServingError error() {
     return error;
   }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.request.serving.reply;
+package io.rhizome.node.base.error;
 
 import io.grpc.Status;
-import io.rhizome.node.core.access.AccessException;
-import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Failure;
@@ -95,41 +92,6 @@ public enum ErrorCode {
       case CANCELLED -> CANCELLED;
       case MODEL_FAILED -> MODEL_FAILED;
       case NOT_LOADED, CLOSED, UNLOADABLE, LOCAL_FAULT -> UNAVAILABLE;
-    };
-  }
-
-  /** Maps the failure of a model operation. */
-  public static ErrorCode of(ModelException.Code code) {
-    return switch (code) {
-      case NOT_FOUND -> UNKNOWN_MODEL;
-      case INVALID, LOCAL_FAULT, CONFLICT, STILL_LOADED -> INVALID;
-      case FORBIDDEN, UNTRUSTED -> FORBIDDEN;
-      case FULL, OUT_OF_MEMORY -> NO_ROOM;
-      case STORAGE -> INTERNAL;
-      case UNAVAILABLE -> UNAVAILABLE;
-    };
-  }
-
-  /** Maps the failure of a job operation. */
-  public static ErrorCode of(JobException.Code code) {
-    return switch (code) {
-      case NOT_FOUND -> UNKNOWN_JOB;
-      case CONFLICT -> CONFLICT;
-      case INVALID -> INVALID;
-      case FORBIDDEN -> FORBIDDEN;
-      case TOO_LARGE -> TOO_LARGE;
-      case FULL -> OVERLOADED;
-      case UNAVAILABLE -> UNAVAILABLE;
-    };
-  }
-
-  /** Maps an access denial. */
-  public static ErrorCode of(AccessException.Reason reason) {
-    return switch (reason) {
-      case NO_KEY -> UNAUTHENTICATED;
-      case NOT_ALLOWED -> FORBIDDEN;
-      case TOO_MANY -> OVERLOADED;
-      case STALE_POLICY -> UNAVAILABLE;
     };
   }
 

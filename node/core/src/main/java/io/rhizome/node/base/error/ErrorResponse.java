@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.engines;
+package io.rhizome.node.base.error;
 
 import java.util.Map;
 
