@@ -212,12 +212,22 @@
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
-        <artifactId>rhizome-node-core</artifactId>
+        <artifactId>rhizome-node-base</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
-        <artifactId>rhizome-node-request</artifactId>
+        <artifactId>rhizome-node-mesh</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-models</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-serving</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -232,7 +242,7 @@
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
-        <artifactId>rhizome-node-features</artifactId>
+        <artifactId>rhizome-node-observability</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

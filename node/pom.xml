@@ -15,17 +15,19 @@
   <packaging>pom</packaging>
 
   <modules>
-    <module>text</module>
+    <module>base/text</module>
     <module>protocol</module>
     <module>executor</module>
-    <module>policy</module>
-    <module>jobs</module>
     <module>client</module>
-    <module>core</module>
-    <module>request</module>
+    <module>base</module>
+    <module>mesh</module>
+    <module>policy</module>
+    <module>models</module>
+    <module>serving</module>
     <module>engines</module>
+    <module>jobs</module>
     <module>pipelines</module>
-    <module>features</module>
+    <module>observability</module>
     <module>daemon</module>
     <module>cli</module>
   </modules>

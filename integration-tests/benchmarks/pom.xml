@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-policy</artifactId>
+      <artifactId>rhizome-node-observability</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>

@@ -22,11 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-request</artifactId>
+      <artifactId>rhizome-node-serving</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
@@ -38,7 +34,11 @@
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-features</artifactId>
+      <artifactId>rhizome-node-jobs</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-observability</artifactId>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
@@ -47,14 +47,42 @@
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-core</artifactId>
+      <artifactId>rhizome-node-base</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-request</artifactId>
+      <artifactId>rhizome-node-mesh</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-policy</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-models</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-serving</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-jobs</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -20,20 +20,46 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-request</artifactId>
+      <artifactId>rhizome-node-serving</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-core</artifactId>
+      <artifactId>rhizome-node-base</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-request</artifactId>
+      <artifactId>rhizome-node-mesh</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-policy</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-models</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-serving</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,17 +14,15 @@
   <name>Rhizome node: policy</name>
 
   <properties>
+    <!-- These tests mostly wait. -->
+    <test.forks>4</test.forks>
     <test.jvm.flags>-Xmx768m ${atomix.opens}</test.jvm.flags>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-model-store</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-gossip</artifactId>
+      <artifactId>rhizome-node-mesh</artifactId>
     </dependency>
     <dependency>
       <groupId>io.atomix</groupId>
@@ -35,8 +33,32 @@
       <artifactId>kryo</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-base</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-mesh</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-services</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-inprocess</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -55,4 +77,25 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Fixtures for the tests of other modules. Maven resolves this jar even if tests are skipped. -->
+            <id>test-fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

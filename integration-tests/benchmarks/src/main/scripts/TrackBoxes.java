@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import io.rhizome.node.features.pipelines.objects.Box;
-import io.rhizome.node.features.pipelines.objects.Detection;
-import io.rhizome.node.features.pipelines.objects.Track;
-import io.rhizome.node.features.pipelines.objects.Tracker;
+import io.rhizome.node.pipelines.objects.Box;
+import io.rhizome.node.pipelines.objects.Detection;
+import io.rhizome.node.pipelines.objects.Track;
+import io.rhizome.node.pipelines.objects.Tracker;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

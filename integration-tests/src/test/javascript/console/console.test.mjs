@@ -204,7 +204,7 @@ test("answers sentences, a chat and tensors", async () => {
 });
 
 test("builds the same signed bytes as the node", async () => {
-  const vectors = JSON.parse(readFileSync("node/request/src/test/resources/signing-vectors.json"));
+  const vectors = JSON.parse(readFileSync("node/policy/src/test/resources/signing-vectors.json"));
   const source = "../../../../../node/daemon/src/main/resources/console/api/signed-bytes.js";
   const { proofBytes, proposalBytes } = await import(source);
   for (const [examples, build] of [

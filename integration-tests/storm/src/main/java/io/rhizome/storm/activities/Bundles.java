@@ -3,8 +3,8 @@ package io.rhizome.storm.activities;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.features.bundles.format.BundleException;
-import io.rhizome.node.features.bundles.format.BundleHead;
+import io.rhizome.node.models.bundles.format.BundleException;
+import io.rhizome.node.models.bundles.format.BundleHead;
 import io.rhizome.storm.models.LinearModel;
 import io.rhizome.storm.models.LoadedVersions;
 import io.rhizome.storm.stage.Activity;

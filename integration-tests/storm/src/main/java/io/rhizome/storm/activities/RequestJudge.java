@@ -74,7 +74,7 @@ final class RequestJudge {
     this.stage = stage;
     this.versions = versions;
     world = stage.world();
-    world.journal().onDebug("io.rhizome.node.request.serving.RemoteAttempt", this::judgeRelay);
+    world.journal().onDebug("io.rhizome.node.serving.dispatch.RemoteAttempt", this::judgeRelay);
   }
 
   /** Checks an entry's line about a relayed attempt. The relay itself sees only encrypted bytes. */

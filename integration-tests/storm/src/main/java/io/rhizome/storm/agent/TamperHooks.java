@@ -41,7 +41,7 @@ public final class TamperHooks {
         });
   }
 
-  @Hook(kind = AFTER, of = NODE + "PolicyWiring.store()L" + NODE + "policy/PolicyStore;")
+  @Hook(kind = AFTER, of = NODE + "daemon/PolicyWiring.store()L" + NODE + "policy/PolicyStore;")
   public static Object rememberStore(Object store) {
     return VirtualProcess.current().own(STORE, () -> store);
   }
@@ -66,9 +66,9 @@ public final class TamperHooks {
   @Hook(
       kind = AFTER,
       of = {
-        NODE + "features/quorum/peers/FollowerCursor.bytes([B)Lcom/google/protobuf/ByteString;",
+        NODE + "policy/quorum/peers/FollowerCursor.bytes([B)Lcom/google/protobuf/ByteString;",
         NODE
-            + "core/cluster/join/VoterSearch.answer(Lio/rhizome/gossip/NodeId;Lio/rhizome/mesh/v1/FindVotersRequest;)Lio/rhizome/mesh/v1/FindVotersResponse;"
+            + "policy/join/VoterSearch.answer(Lio/rhizome/gossip/NodeId;Lio/rhizome/mesh/v1/FindVotersRequest;)Lio/rhizome/mesh/v1/FindVotersResponse;"
       })
   public static Object send(Object truth) {
     return LIES.getOrDefault(Host.current(), UnaryOperator.identity()).apply(truth);

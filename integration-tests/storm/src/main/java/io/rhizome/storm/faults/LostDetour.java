@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * request has moved to a relay, the link returns and the relay is killed. The request must succeed.
  */
 final class LostDetour implements Fault {
-  private static final String PATH_LOG = "io.rhizome.node.core.mesh.PathDriver";
+  private static final String PATH_LOG = "io.rhizome.node.mesh.transport.PathDriver";
   private static final String PROBE_PASSES = "the probe of the path to %s at %s passes";
   private static final long DETOUR_LIMIT_SECONDS = 10;
 

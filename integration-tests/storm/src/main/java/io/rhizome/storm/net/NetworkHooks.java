@@ -3,7 +3,7 @@ package io.rhizome.storm.net;
 
 import static io.rhizome.storm.jvm.Hook.Kind.BODY;
 
-import io.rhizome.node.core.discovery.Interfaces;
+import io.rhizome.node.mesh.discovery.Interfaces;
 import io.rhizome.storm.jvm.Hook;
 import io.rhizome.storm.jvm.Host;
 import java.net.InetAddress;
@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Shows a node the address of its virtual host in place of the real machine's interfaces. */
 public final class NetworkHooks {
-  private static final String INTERFACES = "io/rhizome/node/core/discovery/SystemInterfaces.";
+  private static final String INTERFACES = "io/rhizome/node/mesh/discovery/SystemInterfaces.";
 
   private NetworkHooks() {}
 
@@ -29,7 +29,7 @@ public final class NetworkHooks {
       kind = BODY,
       of =
           INTERFACES
-              + "kindOf(Ljava/net/InetAddress;)Lio/rhizome/node/core/discovery/Interfaces$Kind;")
+              + "kindOf(Ljava/net/InetAddress;)Lio/rhizome/node/mesh/discovery/Interfaces$Kind;")
   public static Object kindOf(Object interfaces, InetAddress address) {
     if (address.isLoopbackAddress()) {
       return Interfaces.Kind.INTERNAL;

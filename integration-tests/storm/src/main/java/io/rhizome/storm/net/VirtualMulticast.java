@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.net;
 
-import io.rhizome.node.core.discovery.Multicast;
+import io.rhizome.node.mesh.discovery.Multicast;
 import io.rhizome.storm.jvm.Hook;
 import io.rhizome.storm.jvm.VirtualProcess;
 import java.net.InetSocketAddress;
@@ -22,7 +22,7 @@ public final class VirtualMulticast {
   @Hook(
       kind = Hook.Kind.BODY,
       of =
-          "io/rhizome/node/core/discovery/JmdnsMulticast.open(Lio/rhizome/node/core/discovery/Multicast$Announcement;Ljava/util/function/Consumer;)Lio/rhizome/node/core/discovery/Multicast$Session;")
+          "io/rhizome/node/mesh/discovery/JmdnsMulticast.open(Lio/rhizome/node/mesh/discovery/Multicast$Announcement;Ljava/util/function/Consumer;)Lio/rhizome/node/mesh/discovery/Multicast$Session;")
   public static Object open(Object multicast, Object own, Consumer<Object> listener) {
     Announcer announcer =
         new Announcer(VirtualProcess.current(), (Multicast.Announcement) own, listener);

@@ -3,9 +3,9 @@ package io.rhizome.storm.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.features.bundles.format.BundleHead;
-import io.rhizome.node.features.bundles.format.BundleWriter;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.models.bundles.format.BundleHead;
+import io.rhizome.node.models.bundles.format.BundleWriter;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.store.Digest;
 import io.rhizome.storm.models.LinearModel;

@@ -3,11 +3,11 @@ package io.rhizome.storm.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.identity.enrollment.JoinText;
-import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.enrollment.JoinText;
 import io.rhizome.node.policy.follower.FollowerPolicyStore;
+import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.store.state.Seal;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.storm.world.Program;

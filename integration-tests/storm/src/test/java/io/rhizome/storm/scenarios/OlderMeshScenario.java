@@ -3,18 +3,18 @@ package io.rhizome.storm.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.identity.MeshKey;
-import io.rhizome.node.core.identity.enrollment.Founding;
-import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.identity.MeshKey;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Decision;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.enrollment.Founding;
 import io.rhizome.node.policy.follower.FollowerPolicyStore;
+import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.storm.activities.dishonest.Thief;
 import io.rhizome.storm.world.Program;

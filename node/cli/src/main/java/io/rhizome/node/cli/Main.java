@@ -8,7 +8,7 @@ import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.StandardStreams;
 import io.rhizome.node.cli.output.TerminalWriter;
-import io.rhizome.node.features.pairing.PairingCode;
+import io.rhizome.node.policy.pairing.PairingCode;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;

@@ -3,8 +3,8 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.Node;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.daemon.Node;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

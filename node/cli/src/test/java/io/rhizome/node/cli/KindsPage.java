@@ -19,7 +19,7 @@ import java.util.stream.StreamSupport;
 
 /** The manual's page of the kinds of policy document. */
 final class KindsPage {
-  private static final Path SCHEMAS = Path.of("../core/src/main/resources/schemas");
+  private static final Path SCHEMAS = Path.of("../policy/src/main/resources/schemas");
 
   /** The schemas state a default as the last sentence of a description. */
   private static final Pattern DEFAULT = Pattern.compile("(?:^| )Default:? ((?:(?!\\. ).)*)\\.$");
@@ -30,7 +30,7 @@ final class KindsPage {
     ReferencePage page =
         new ReferencePage(
             "Kinds of policy document",
-            "the JSON schemas in `node/core/src/main/resources/schemas`");
+            "the JSON schemas in `node/policy/src/main/resources/schemas`");
     page.paragraph(
         """
         A [policy](policy.md) document has a `kind`, a `name` and a `spec`, whose fields the tables

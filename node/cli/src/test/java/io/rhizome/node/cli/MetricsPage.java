@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.rhizome.node.Node;
-import io.rhizome.node.request.telemetry.Metrics;
+import io.rhizome.node.daemon.Node;
+import io.rhizome.node.observability.telemetry.Metrics;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;

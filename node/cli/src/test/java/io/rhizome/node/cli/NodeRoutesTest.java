@@ -4,8 +4,8 @@ package io.rhizome.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.Node;
-import io.rhizome.node.request.ports.rest.RestServer;
+import io.rhizome.node.daemon.Node;
+import io.rhizome.node.serving.ports.rest.RestServer;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -11,7 +11,7 @@ import io.rhizome.client.ModelBundle;
 import io.rhizome.client.Requests;
 import io.rhizome.client.Responses;
 import io.rhizome.client.RhizomeClient;
-import io.rhizome.node.Node;
+import io.rhizome.node.daemon.Node;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;

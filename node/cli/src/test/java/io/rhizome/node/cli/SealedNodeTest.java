@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.rhizome.node.Node;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeSealing;
+import io.rhizome.node.daemon.Node;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.rollups;
 
-import io.rhizome.node.reports.history.HistoryDisk;
+import io.rhizome.node.observability.reports.history.HistoryDisk;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.SortedMap;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.rollups;
 
-import io.rhizome.node.reports.OpenMinute;
-import io.rhizome.node.reports.ReportOwners;
-import io.rhizome.node.reports.ReportSum;
-import io.rhizome.node.reports.ReportingNode;
+import io.rhizome.node.observability.reports.ReportOwners;
+import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.protocol.reports.OpenMinute;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportQuery;
 import java.time.Duration;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.rollups;
 
-import io.rhizome.node.reports.Minutes;
-import io.rhizome.node.reports.OpenMinute;
-import io.rhizome.node.reports.ReportOwners;
-import io.rhizome.node.reports.ReportSum;
-import io.rhizome.node.reports.ReportingNode;
-import io.rhizome.node.reports.history.History;
-import io.rhizome.node.reports.query.HistoryAnswers;
-import io.rhizome.node.reports.rollup.MemberEvents;
-import io.rhizome.node.reports.rollup.Rollups;
+import io.rhizome.node.observability.reports.Minutes;
+import io.rhizome.node.observability.reports.ReportOwners;
+import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.observability.reports.history.History;
+import io.rhizome.node.observability.reports.query.HistoryAnswers;
+import io.rhizome.node.observability.reports.rollup.MemberEvents;
+import io.rhizome.node.observability.reports.rollup.Rollups;
+import io.rhizome.node.protocol.reports.OpenMinute;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.MeshEvent;
 import io.rhizome.v1.Report;
 import java.io.IOException;

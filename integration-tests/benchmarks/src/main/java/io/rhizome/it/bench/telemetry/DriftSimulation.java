@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.telemetry;
 
-import io.rhizome.node.reports.Minutes;
-import io.rhizome.node.reports.drift.DriftDetector;
-import io.rhizome.node.reports.drift.FeatureSums;
-import io.rhizome.node.reports.drift.SampleOutbox;
-import io.rhizome.node.reports.drift.SiteDrift;
+import io.rhizome.node.observability.reports.Minutes;
+import io.rhizome.node.observability.reports.drift.DriftDetector;
+import io.rhizome.node.observability.reports.drift.FeatureSums;
+import io.rhizome.node.observability.reports.drift.SampleOutbox;
+import io.rhizome.node.observability.reports.drift.SiteDrift;
 import io.rhizome.v1.DriftStatus;
 import io.rhizome.v1.DriftSubject;
 import io.rhizome.v1.Report;

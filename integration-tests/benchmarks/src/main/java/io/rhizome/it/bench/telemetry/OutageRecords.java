@@ -3,7 +3,7 @@ package io.rhizome.it.bench.telemetry;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.bench.Readings;
-import io.rhizome.node.reports.Minutes;
+import io.rhizome.node.observability.reports.Minutes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.rhizome.node.reports.Minutes;
-import io.rhizome.node.reports.ReportSum;
-import io.rhizome.node.reports.ReportingNode;
+import io.rhizome.node.observability.reports.Minutes;
+import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.MeshEvent;
 import io.rhizome.v1.ReportAnswer;

@@ -2,7 +2,7 @@
 package io.rhizome.storm.activities.operator;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.storm.stage.Stage;
 import java.io.IOException;
 

@@ -2,11 +2,11 @@
 package io.rhizome.node.cli.access;
 
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.core.engines.EngineResidency;
-import io.rhizome.node.core.identity.enrollment.Handover;
-import io.rhizome.node.core.resources.CanonicalJson;
-import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.enrollment.Handover;
+import io.rhizome.node.policy.resources.CanonicalJson;
+import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.ModelSignature;

@@ -3,8 +3,8 @@ package io.rhizome.node.cli.access;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.core.engines.EngineResidency;
-import io.rhizome.node.core.members.RightsLabels;
+import io.rhizome.node.mesh.members.EngineResidency;
+import io.rhizome.node.mesh.members.RightsLabels;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import java.util.Comparator;

@@ -3,10 +3,10 @@ package io.rhizome.node.cli.access;
 
 import io.rhizome.node.cli.options.CommandGroup;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.EntryBody;
+import io.rhizome.node.policy.enrollment.TokenBody;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.access;
 
 import io.rhizome.node.cli.policy.DeleteCommand;
 import io.rhizome.node.cli.policy.PolicyOption;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.apikey;
 
 import io.rhizome.node.cli.policy.DeleteCommand;
 import io.rhizome.node.cli.policy.PolicyOption;
-import io.rhizome.node.core.access.ApiKey;
+import io.rhizome.node.policy.access.ApiKey;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

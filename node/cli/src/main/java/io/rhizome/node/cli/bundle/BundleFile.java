@@ -3,9 +3,9 @@ package io.rhizome.node.cli.bundle;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.features.bundles.format.BundleException;
-import io.rhizome.node.features.bundles.format.BundleHead;
-import io.rhizome.node.features.bundles.format.BundleReader;
+import io.rhizome.node.models.bundles.format.BundleException;
+import io.rhizome.node.models.bundles.format.BundleHead;
+import io.rhizome.node.models.bundles.format.BundleReader;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.BundleHeader;
 import java.io.IOException;

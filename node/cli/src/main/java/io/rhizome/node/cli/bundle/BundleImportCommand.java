@@ -9,7 +9,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.options.VectorsOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.TransferDisplay;
-import io.rhizome.node.features.bundles.format.BundleException;
+import io.rhizome.node.models.bundles.format.BundleException;
 import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.ImportBundleRequest;
 import io.rhizome.v1.ImportBundleResponse;

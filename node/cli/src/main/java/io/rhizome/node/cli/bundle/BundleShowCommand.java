@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.bundle;
 
-import io.rhizome.node.features.bundles.format.BundleException;
-import io.rhizome.node.features.bundles.format.BundleReader;
+import io.rhizome.node.models.bundles.format.BundleException;
+import io.rhizome.node.models.bundles.format.BundleReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.core.discovery.OwnAddress;
-import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.discovery.OwnAddress;
+import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.Collection;
 import java.util.LinkedHashSet;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.certificates;
 
-import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;

@@ -2,15 +2,15 @@
 package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.identity.PortCertificate;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
+import io.rhizome.node.mesh.identity.PortCertificate;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.certificates.NodeCertificate;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;

@@ -3,14 +3,14 @@ package io.rhizome.node.cli.certificates;
 
 import com.google.common.collect.Sets;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.CertifiedHosts;
-import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.certificates.CertifiedHosts;
+import io.rhizome.node.policy.certificates.NodeCertificate;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

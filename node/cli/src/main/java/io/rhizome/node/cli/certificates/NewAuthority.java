@@ -3,14 +3,14 @@ package io.rhizome.node.cli.certificates;
 
 import com.google.common.net.InternetDomainName;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.CertifiedHosts;
-import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.certificates.CertifiedHosts;
+import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;

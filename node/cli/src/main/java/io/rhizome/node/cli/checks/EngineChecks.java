@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.checks;
 
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.features.engines.EngineFile;
-import io.rhizome.node.features.engines.EngineSearch;
+import io.rhizome.node.engines.EngineFile;
+import io.rhizome.node.engines.EngineSearch;
+import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Urls;
 import java.io.IOException;

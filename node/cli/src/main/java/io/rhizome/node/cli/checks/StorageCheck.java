@@ -3,9 +3,9 @@ package io.rhizome.node.cli.checks;
 
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.storage.EncryptedDevices;
-import io.rhizome.node.base.storage.NodeSealing;
-import io.rhizome.node.base.storage.SealKeyChange;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.policy.sealing.NodeSealing;
+import io.rhizome.node.policy.sealing.SealKeyChange;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

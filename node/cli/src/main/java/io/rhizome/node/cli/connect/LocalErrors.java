@@ -10,8 +10,8 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.Reasons;
-import io.rhizome.node.request.api.openai.ApiRoute;
-import io.rhizome.node.request.api.openai.ApiStyle;
+import io.rhizome.node.serving.api.openai.ApiRoute;
+import io.rhizome.node.serving.api.openai.ApiStyle;
 
 /** Renders the endpoint's own errors as a node does, in the format of the API that was called. */
 final class LocalErrors {

@@ -2,11 +2,11 @@
 package io.rhizome.node.cli.convert;
 
 import io.rhizome.client.calls.ModelUpload;
-import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.tables.TableSchema;
+import io.rhizome.node.models.loading.ModelFormat;
 import io.rhizome.store.Manifest;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

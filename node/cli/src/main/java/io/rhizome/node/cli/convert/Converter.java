@@ -3,7 +3,7 @@ package io.rhizome.node.cli.convert;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.core.models.loading.ModelFormat;
+import io.rhizome.node.models.loading.ModelFormat;
 import io.rhizome.store.FileTrees;
 import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.convert;
 
 import io.rhizome.node.cli.convert.Samples.Sample;
-import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
@@ -10,6 +9,7 @@ import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.executor.tasks.ModelTask;
 import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.models.loading.ModelFile;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;

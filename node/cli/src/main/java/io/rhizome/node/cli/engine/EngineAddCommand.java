@@ -3,9 +3,9 @@ package io.rhizome.node.cli.engine;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.text.ModelNaming;
 import io.rhizome.node.cli.options.ApiKeyFile;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.AttachEngineRequest;
 import io.rhizome.v1.AttachedEngine;

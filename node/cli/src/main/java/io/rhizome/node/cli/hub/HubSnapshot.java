@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.executor.tasks.TaskFiles;
+import io.rhizome.node.models.loading.ModelFormat;
 import io.rhizome.store.FileModelStore;
 import java.util.List;
 import java.util.Locale;

@@ -3,12 +3,12 @@ package io.rhizome.node.cli.infer;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.text.ModelNaming;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;

@@ -6,7 +6,7 @@ import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.JobDownload;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.request.api.json.JobResultWriter;
+import io.rhizome.node.serving.api.json.JobResultWriter;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobResult;
 import io.rhizome.v1.ReadResultsRequest;

@@ -19,7 +19,7 @@ import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;

@@ -7,7 +7,7 @@ import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
-import io.rhizome.node.request.api.openai.TextGeneration;
+import io.rhizome.node.serving.api.openai.TextGeneration;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.util.List;

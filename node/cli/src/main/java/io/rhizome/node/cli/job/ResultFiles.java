@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.request.api.json.JobResultWriter;
+import io.rhizome.node.serving.api.json.JobResultWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.nio.file.Files;

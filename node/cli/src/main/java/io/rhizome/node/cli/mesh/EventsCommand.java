@@ -5,7 +5,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.reports.Minutes;
+import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;

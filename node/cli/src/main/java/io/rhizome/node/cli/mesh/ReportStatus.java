@@ -3,7 +3,7 @@ package io.rhizome.node.cli.mesh;
 
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.reports.ReportSum;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
 import io.rhizome.v1.ReportAnswer;

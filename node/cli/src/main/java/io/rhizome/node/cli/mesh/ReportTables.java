@@ -2,8 +2,8 @@
 package io.rhizome.node.cli.mesh;
 
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.reports.Minutes;
-import io.rhizome.node.reports.ReportSum;
+import io.rhizome.node.observability.reports.Minutes;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.Report;

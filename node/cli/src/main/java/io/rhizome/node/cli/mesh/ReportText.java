@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
-import io.rhizome.node.reports.ReportSum;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.LatencyBuckets;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.ReportGap;

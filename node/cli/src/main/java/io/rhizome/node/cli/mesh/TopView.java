@@ -4,7 +4,7 @@ package io.rhizome.node.cli.mesh;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.reports.ReportSum;
+import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.LinkActivity;
 import io.rhizome.v1.ModelActivity;

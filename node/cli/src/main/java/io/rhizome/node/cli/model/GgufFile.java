@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.models.support.ModelException;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.client.calls.LinkedFiles;
-import io.rhizome.node.core.models.loading.ModelFile;
-import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.tasks.TaskFiles;
+import io.rhizome.node.models.loading.ModelFile;
+import io.rhizome.node.models.support.ModelException;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;

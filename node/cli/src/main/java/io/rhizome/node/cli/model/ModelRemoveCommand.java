@@ -3,8 +3,8 @@ package io.rhizome.node.cli.model;
 
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.v1.RemoveModelRequest;
 import picocli.CommandLine.Command;
 

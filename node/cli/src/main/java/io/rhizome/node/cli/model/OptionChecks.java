@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.backend.OnnxBackend;
 import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.backend.TorchSignature;
+import io.rhizome.node.models.loading.ModelFile;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.output;
 
-import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.v1.ModelHeld;
 
 /**

@@ -2,9 +2,9 @@
 package io.rhizome.node.cli.pairing;
 
 import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.node.core.discovery.JmdnsMulticast;
-import io.rhizome.node.core.discovery.Multicast;
-import io.rhizome.node.core.discovery.SystemInterfaces;
+import io.rhizome.node.mesh.discovery.JmdnsMulticast;
+import io.rhizome.node.mesh.discovery.Multicast;
+import io.rhizome.node.mesh.discovery.SystemInterfaces;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.pipeline;
 
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.core.resources.BacklogLosses;
+import io.rhizome.node.policy.resources.BacklogLosses;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;

@@ -2,14 +2,14 @@
 package io.rhizome.node.cli.pod;
 
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.core.identity.MeshKey;
-import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.resources.DefaultPlacement;
-import io.rhizome.node.features.upgrade.DataStamp;
+import io.rhizome.node.daemon.upgrade.DataStamp;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.identity.MeshKey;
+import io.rhizome.node.policy.certificates.NodeCertificate;
+import io.rhizome.node.policy.resources.DefaultPlacement;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;

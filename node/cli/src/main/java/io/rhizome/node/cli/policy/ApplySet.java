@@ -3,13 +3,13 @@ package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.core.resources.CanonicalJson;
-import io.rhizome.node.core.resources.Kind;
-import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.resources.CanonicalJson;
+import io.rhizome.node.policy.resources.Kind;
+import io.rhizome.node.policy.resources.ResourceDocument;
 import io.rhizome.store.Digest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

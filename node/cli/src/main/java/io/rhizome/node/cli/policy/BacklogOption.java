@@ -2,8 +2,8 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.options.VectorsOption;
-import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.resources.BacklogLosses;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.Backlogs;

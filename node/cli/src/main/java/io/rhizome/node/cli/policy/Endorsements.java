@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.PolicyExcerpt;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;

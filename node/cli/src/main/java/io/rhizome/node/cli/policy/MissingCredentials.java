@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;

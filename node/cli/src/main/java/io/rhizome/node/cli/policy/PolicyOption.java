@@ -3,7 +3,7 @@ package io.rhizome.node.cli.policy;
 
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.node.policy.enrollment.PolicyExcerpt;
 import io.rhizome.v1.GetPolicyRequest;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;

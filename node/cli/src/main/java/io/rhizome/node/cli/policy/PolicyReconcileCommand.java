@@ -2,16 +2,16 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.output.Terminal;
-import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
-import io.rhizome.node.core.identity.origins.RevokedCredentials;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.certificates.NodeCertificate;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.EntryBody;
+import io.rhizome.node.policy.enrollment.MeshKeyBody;
+import io.rhizome.node.policy.origins.RevokedCredentials;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetPolicyRequest;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.core.resources.ResourceDocument;
-import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.policy.resources.ResourceDocument;
+import io.rhizome.node.policy.resources.ResourceYaml;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;

@@ -2,16 +2,16 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.policy.MissingCredentials.Cause;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
-import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.EntryBody;
+import io.rhizome.node.policy.enrollment.ExcerptIndex;
+import io.rhizome.node.policy.resources.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

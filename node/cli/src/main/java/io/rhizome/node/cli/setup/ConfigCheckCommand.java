@@ -3,13 +3,13 @@ package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
-import io.rhizome.node.core.identity.enrollment.InitialEnrollments;
-import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.policy.enrollment.EnrollmentFile;
+import io.rhizome.node.policy.enrollment.InitialEnrollments;
+import io.rhizome.node.policy.quorum.PolicyCopyFile;
+import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

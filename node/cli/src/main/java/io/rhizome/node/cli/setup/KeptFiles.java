@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.Housekeeping;
 import io.rhizome.store.state.Seal;

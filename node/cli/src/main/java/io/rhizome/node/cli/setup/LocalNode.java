@@ -2,12 +2,12 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.node.Node;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.ConnectState;
 import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
+import io.rhizome.node.daemon.Node;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;

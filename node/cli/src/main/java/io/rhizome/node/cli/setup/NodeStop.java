@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import io.rhizome.node.Node;
 import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.node.daemon.Node;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.setup;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.UserMesh;
-import io.rhizome.node.core.cluster.join.JoinClient;
+import io.rhizome.node.policy.join.JoinClient;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;

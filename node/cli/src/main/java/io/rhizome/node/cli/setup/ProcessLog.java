@@ -5,7 +5,7 @@ import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.log.CrashFile;
 import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.runtime.Version;
-import io.rhizome.node.request.telemetry.LogFormat;
+import io.rhizome.node.observability.telemetry.LogFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -3,10 +3,10 @@ package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeSealing;
-import io.rhizome.node.base.storage.SealKeyChange;
 import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.policy.sealing.NodeSealing;
+import io.rhizome.node.policy.sealing.SealKeyChange;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

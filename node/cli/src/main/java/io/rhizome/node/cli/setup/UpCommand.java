@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.log.NodeLog;
@@ -9,7 +8,8 @@ import io.rhizome.node.cli.checks.Checkup;
 import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.features.support.OwnProcess;
+import io.rhizome.node.daemon.Node;
+import io.rhizome.node.daemon.support.OwnProcess;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

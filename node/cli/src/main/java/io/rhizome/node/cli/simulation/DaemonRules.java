@@ -3,13 +3,13 @@ package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.mesh.link.ClosedLinks;
-import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
+import io.rhizome.node.mesh.link.ClosedLinks;
+import io.rhizome.node.models.placement.LivePlacementPolicy;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.request.routing.PolicyRouting;
-import io.rhizome.node.request.serving.view.ClusterViewBuilder;
-import io.rhizome.node.request.serving.view.RouteLimits;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.policy.routing.RouteLimits;
+import io.rhizome.node.serving.dispatch.view.ClusterViewBuilder;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Load;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.simulation;
 
-import io.rhizome.node.core.resources.Kind;
-import io.rhizome.node.core.resources.ResourceDocument;
-import io.rhizome.node.core.resources.ResourceYaml;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.resources.Kind;
+import io.rhizome.node.policy.resources.ResourceDocument;
+import io.rhizome.node.policy.resources.ResourceYaml;
 import io.rhizome.simulator.mesh.SimulatedPolicy;
 import java.util.List;
 import java.util.SortedMap;

@@ -2,8 +2,8 @@
 package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.mesh.paths.PathFault;
-import io.rhizome.node.core.mesh.paths.PeerPath;
+import io.rhizome.node.mesh.paths.PathFault;
+import io.rhizome.node.mesh.paths.PeerPath;
 import io.rhizome.simulator.mesh.NodePaths;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.swim.ways.Way;
-import io.rhizome.node.core.mesh.link.LinkProfile;
-import io.rhizome.node.core.mesh.link.PathWatch;
-import io.rhizome.node.core.mesh.paths.PathFault;
-import io.rhizome.node.core.mesh.paths.PeerPath;
+import io.rhizome.node.mesh.link.LinkProfile;
+import io.rhizome.node.mesh.link.PathWatch;
+import io.rhizome.node.mesh.paths.PathFault;
+import io.rhizome.node.mesh.paths.PeerPath;
 import io.rhizome.simulator.mesh.NodePolicy;
 import java.time.Duration;
 import java.util.LinkedHashSet;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.upgrade;
 
-import io.rhizome.node.features.upgrade.Program;
+import io.rhizome.node.daemon.upgrade.Program;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
 import io.rhizome.store.platform.DirectoryEntries;

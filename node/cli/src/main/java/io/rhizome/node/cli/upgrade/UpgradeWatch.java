@@ -8,7 +8,7 @@ import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.cli.previous.UnprotectedNotice;
-import io.rhizome.node.core.resources.UpgradeStep;
+import io.rhizome.node.policy.resources.UpgradeStep;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeNodeInfo;

@@ -3,10 +3,10 @@ package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.mesh.paths.MemberAddresses;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.List;
 import java.util.Locale;

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.certificates.NodeCertificate;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.nio.file.Path;

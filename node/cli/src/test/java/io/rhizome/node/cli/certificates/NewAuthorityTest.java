@@ -3,13 +3,13 @@ package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;

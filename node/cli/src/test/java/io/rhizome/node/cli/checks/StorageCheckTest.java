@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -26,7 +26,7 @@ import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.request.ports.rest.PageRules;
+import io.rhizome.node.serving.ports.rest.PageRules;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.convert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.core.models.loading.ModelFormat;
+import io.rhizome.node.models.loading.ModelFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

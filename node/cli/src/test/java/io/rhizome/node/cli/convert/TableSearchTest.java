@@ -18,7 +18,7 @@ import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.tables.TableSchema;
-import io.rhizome.node.request.api.json.TableFields;
+import io.rhizome.node.serving.api.json.TableFields;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.text.ConfigException;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.core.models.loading.ModelFile;
-import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.models.loading.ModelFile;
+import io.rhizome.node.models.support.ModelException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.resources.ResourceDocument;
+import io.rhizome.node.policy.resources.ResourceDocument;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,10 +3,6 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.identity.enrollment.RevokedBody;
-import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -17,6 +13,10 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.EntryBody;
+import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.resources.UpgradeStep;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

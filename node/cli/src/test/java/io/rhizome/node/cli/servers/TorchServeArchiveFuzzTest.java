@@ -4,9 +4,9 @@ package io.rhizome.node.cli.servers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
+import io.rhizome.node.models.support.ModelException;
 import io.rhizome.store.FileTrees;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.InputException;

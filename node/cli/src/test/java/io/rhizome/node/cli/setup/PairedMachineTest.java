@@ -9,7 +9,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.OtherNodes;
 import io.rhizome.node.cli.options.UserMesh;
-import io.rhizome.node.core.cluster.join.JoinClient;
+import io.rhizome.node.policy.join.JoinClient;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -4,11 +4,11 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.base.storage.NodeSealing;
-import io.rhizome.node.base.storage.SealKeyChange;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.sealing.NodeSealing;
+import io.rhizome.node.policy.sealing.SealKeyChange;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

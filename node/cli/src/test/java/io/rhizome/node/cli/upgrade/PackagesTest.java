@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
-import io.rhizome.node.features.upgrade.DataStamp;
+import io.rhizome.node.daemon.upgrade.DataStamp;
 import io.rhizome.store.release.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

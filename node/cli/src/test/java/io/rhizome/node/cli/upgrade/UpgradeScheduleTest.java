@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.cli.options.WaveText;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.policy.fleet.FleetNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

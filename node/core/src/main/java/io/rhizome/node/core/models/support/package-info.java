@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * What all operations on models share: their limits, failures, progress and threads. Start reading
- * at {@code ModelOperationQueue}.
- */
-@NullMarked
-package io.rhizome.node.core.models.support;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the decisions on weights. */
-@NullMarked
-package io.rhizome.node.core.weights;
-
-import org.jspecify.annotations.NullMarked;

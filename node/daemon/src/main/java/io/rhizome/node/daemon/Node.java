@@ -1,0 +1,537 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.daemon;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.base.config.DirectoryLock;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.events.PendingEvents;
+import io.rhizome.node.base.log.NodeLog;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.PrivateDirectory;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.daemon.admin.AdminFeature;
+import io.rhizome.node.daemon.console.ConsoleFeature;
+import io.rhizome.node.daemon.entries.EntriesFeature;
+import io.rhizome.node.daemon.previous.StepBack;
+import io.rhizome.node.daemon.support.OwnProcess;
+import io.rhizome.node.daemon.support.SupportFeature;
+import io.rhizome.node.daemon.upgrade.UpgradeFeature;
+import io.rhizome.node.engines.EngineStatus;
+import io.rhizome.node.engines.EnginesFeature;
+import io.rhizome.node.engines.ollama.OllamaFeature;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.jobs.batch.JobsFeature;
+import io.rhizome.node.mesh.cluster.RevocationNotice;
+import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.gossip.GossipStreams;
+import io.rhizome.node.mesh.recall.MembersFeature;
+import io.rhizome.node.mesh.relay.Relays;
+import io.rhizome.node.mesh.transport.Circuits;
+import io.rhizome.node.mesh.transport.MeshServer;
+import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.bundles.BundlesFeature;
+import io.rhizome.node.models.conflicts.ConflictsFeature;
+import io.rhizome.node.models.decisions.exchange.DecisionsFeature;
+import io.rhizome.node.models.decisions.exchange.VersionsFeature;
+import io.rhizome.node.models.placement.PlacementFeature;
+import io.rhizome.node.models.rollout.RolloutFeature;
+import io.rhizome.node.models.signatures.SignatureRepair;
+import io.rhizome.node.models.signatures.SignaturesFeature;
+import io.rhizome.node.models.transfer.ModelsFeature;
+import io.rhizome.node.models.vectors.VectorsFeature;
+import io.rhizome.node.observability.alerts.AlertsFeature;
+import io.rhizome.node.observability.diagnosis.DiagnosisFeature;
+import io.rhizome.node.observability.drift.DriftFeature;
+import io.rhizome.node.observability.overview.NodeStatus;
+import io.rhizome.node.observability.overview.OverviewFeature;
+import io.rhizome.node.observability.telemetry.LogFormat;
+import io.rhizome.node.observability.telemetry.Metrics;
+import io.rhizome.node.pipelines.PipelinesFeature;
+import io.rhizome.node.pipelines.frigate.FrigateFeature;
+import io.rhizome.node.pipelines.previous.PreviousQueues;
+import io.rhizome.node.policy.certificates.PortCertificates;
+import io.rhizome.node.policy.directory.DirectoryFeature;
+import io.rhizome.node.policy.enrollment.JoinHandler;
+import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.join.JoinService;
+import io.rhizome.node.policy.pairing.PairingFeature;
+import io.rhizome.node.policy.quorum.FrozenPolicy;
+import io.rhizome.node.policy.quorum.PolicyFeature;
+import io.rhizome.node.policy.resources.KnownRules;
+import io.rhizome.node.policy.revocations.exchange.RevocationsFeature;
+import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.node.policy.trust.TrustFeature;
+import io.rhizome.node.serving.dispatch.forward.ForwardService;
+import io.rhizome.node.serving.ports.grpc.ApiServer;
+import io.rhizome.node.serving.ports.rest.RestServer;
+import io.rhizome.plugin.Plugins;
+import io.rhizome.store.Housekeeping;
+import io.rhizome.v1.PairedComputer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A running node. Starts its subsystems in order and stops them in reverse order.
+ *
+ * <p>{@link #start}, {@link #drain} and {@link #close} block, and one thread calls each of them
+ * once. All other methods are thread-safe.
+ */
+public final class Node implements AutoCloseable {
+  /** The time that a start waits for the first policy, which takes about 6 s through a relay. */
+  private static final Duration FIRST_POLICY_LIMIT = Duration.ofSeconds(10);
+
+  /** Each step of a stalled warm-up may take a minute, which an upgrade's trial may not have. */
+  private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(10);
+
+  private final NodeConfig config;
+  private final ShutdownSequence shutdown;
+  private final ClusterWiring cluster;
+  private final PolicyWiring policy;
+  private final GossipStreams streams;
+  private final GossipLoop gossip;
+  private final ServingWiring requests;
+  private final PendingEvents events;
+  private final List<Feature> features = new ArrayList<>();
+  private volatile Supplier<List<PairedComputer>> pairedComputers = List::of;
+  private final Relays relays;
+  private final MeshServer mesh;
+  private Function<NodeId, CompletableFuture<Void>> callerLookup =
+      caller -> CompletableFuture.completedFuture(null);
+  private final ApiServer api;
+  private final RestServer rest;
+  private final RevocationNotice revocation;
+  private final CompletionStage<String> gpuLoss;
+  private final CompletableFuture<Integer> restart = new CompletableFuture<>();
+  private final CountDownLatch warm;
+  private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.STARTING);
+
+  private enum Phase {
+    STARTING,
+    READY,
+    STOPPING
+  }
+
+  /**
+   * Starts a node. On return, the node serves the models that it served before it last stopped. A
+   * node that has never received its mesh's policy is not ready until it does.
+   *
+   * @throws IOException if a file, directory or port is unusable; the message names it
+   */
+  public static Node start(NodeConfig config) throws IOException, InterruptedException {
+    Node node = open(config, OwnProcess.NONE, () -> {});
+    try {
+      node.finishStart();
+    } catch (InterruptedException e) {
+      node.close();
+      throw e;
+    }
+    return node;
+  }
+
+  /**
+   * Starts a node that has the process to itself. It is not ready before {@link #finishStart}. It
+   * may answer requests already, so it must be {@linkplain #drain drained} if it is stopped.
+   *
+   * @param beforeJoining runs just before peers and clients can reach the node
+   */
+  public static Node open(NodeConfig config, OwnProcess process, Runnable beforeJoining)
+      throws IOException, InterruptedException {
+    ShutdownSequence shutdown = new ShutdownSequence();
+    try {
+      return new Node(config, process, beforeJoining, shutdown);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      NodeLog log = process.log();
+      if (log != null) {
+        log.addFailedStart(e);
+      }
+      shutdown.close();
+      throw e;
+    }
+  }
+
+  private Node(
+      NodeConfig config, OwnProcess process, Runnable beforeJoining, ShutdownSequence shutdown)
+      throws IOException, InterruptedException {
+    this.config = config;
+    this.shutdown = shutdown;
+    Plugins.use(config.plugins());
+    var unused = KnownRules.get(); // A broken plug-in stops the start before any port is open.
+    LogFormat.apply(config.telemetry().jsonLogs());
+    shutdown.add(DirectoryLock.acquire(config.data()));
+    Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("models")));
+    Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("jobs")));
+    NodeRuntime runtime = NodeRuntime.system();
+    long startNanos = runtime.nanos();
+    LocalExecutor executor =
+        shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
+    gpuLoss = executor.gpuLoss();
+    cluster = new ClusterWiring(config, shutdown, runtime, process.log());
+    revocation =
+        new RevocationNotice(
+            cluster.state, cluster.id, cluster.advertisement::retires, cluster.runtime::nanos);
+    events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
+    policy = new PolicyWiring(cluster, revocation);
+    revocation.whenReported(policy.access::refuseInference, Runnable::run);
+    // Models open before gossip starts, because gossip advertises them.
+    ServingWiring.LocalModels models = ServingWiring.openModels(cluster, policy.routing, executor);
+    streams =
+        shutdown.add(
+            new GossipStreams(
+                cluster.id,
+                cluster.loops,
+                cluster.tls,
+                cluster.enrolled,
+                cluster.channels.links()));
+    // Gossip must know the prices from its first packet on. SitesFeature follows their changes.
+    cluster.channels.links().setPriced(SiteTerms.of(policy.store().snapshot()));
+    beforeJoining.run();
+    gossip = cluster.startGossip(streams);
+    requests = new ServingWiring(cluster, policy, models, gossip, features);
+    addFeatures(sharedParts(), process);
+    ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
+    relays =
+        shutdown.add(
+            new Relays(
+                cluster.id,
+                cluster.loops,
+                cluster.membership,
+                cluster.enrolled,
+                cluster.channels,
+                streams));
+    mesh = startMeshServer(ports);
+    mesh.setLookup(callerLookup);
+    cluster.membership.onChange(view -> relays.onMembershipChange());
+    relays.start(mesh, gossip, cluster.blocking, requests.routing::mayCarry);
+    cluster.enrolled.onChange(now -> relays.closeRevoked());
+    api = ports.startGrpc();
+    rest = ports.startHttp();
+    warm = WarmUpWiring.start(cluster, startNanos);
+    shutdown.add(cluster.certificates.startRenewal(policy.store()));
+    policy.followEnrollments(gossip, mesh, revocation);
+    for (Feature feature : features) {
+      if (feature instanceof PolicyFeature || !revocation.isReported()) {
+        feature.start();
+      }
+    }
+    revocation.whenReported(text -> stopWork(), cluster.blocking);
+    requests.startStatsd(cluster);
+    policy.first.onArrival(this::publishReadiness);
+  }
+
+  /** Waits for policy and the warm-up. Returns false if the node was stopped meanwhile. */
+  public boolean finishStart() throws InterruptedException {
+    policy.first.await(FIRST_POLICY_LIMIT);
+    WarmUpWiring.awaitEnd(warm, WARM_UP_LIMIT);
+    boolean ready = phase.compareAndSet(Phase.STARTING, Phase.READY);
+    publishReadiness();
+    return ready;
+  }
+
+  /**
+   * Creates the features in the order of their start. Policy and models come before their users.
+   */
+  private void addFeatures(SharedParts node, OwnProcess process) throws IOException {
+    PolicyFeature quorum = add(policy.feature());
+    quorum.applyRevocations(policy.revocations::current);
+    add(new RevocationsFeature(node, policy.store, policy.epochs));
+    add(new MembersFeature(node, cluster.sightingsFile));
+    SitesFeature sites = add(new SitesFeature(node));
+    DirectoryFeature directory =
+        add(
+            new DirectoryFeature(
+                node, policy.farAdmissions, policy.strangers, policy.leadsAndSeeds()));
+    requests.serving.missing().setFarMembers(cluster.membership.far());
+    requests.local.models().setFarMembers(cluster.membership.far());
+    cluster.peerAddresses.setFurther(directory::leads);
+    quorum.setFarNodes(directory::addFarNodesTo);
+    callerLookup = directory::findCaller;
+    add(new ModelsFeature(node, sites));
+    add(new DecisionsFeature(node));
+    UpgradeFeature upgrade =
+        add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
+    add(new ConflictsFeature(node));
+    VectorsFeature vectors = add(new VectorsFeature(node));
+    quorum.checkVectors(vectors::checkProposal);
+    add(new EnginesFeature(node, requests.engines));
+    PlacementFeature placement = add(new PlacementFeature(node, sites));
+    add(new VersionsFeature(node, placement, vectors));
+    JobsFeature jobs =
+        add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies(), vectors));
+    add(new RolloutFeature(node, placement));
+    add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));
+    PipelinesFeature pipelines = add(new PipelinesFeature(node));
+    quorum.refuseLosses(pipelines::lossesOf);
+    PreviousQueues queues = pipelines.previousQueues();
+    upgrade.waitFor(new StepBack(jobs::survivesStepBack, queues::areEmpty, queues::sealIfEmpty));
+    add(new FrigateFeature(node));
+    OverviewFeature overview = add(new OverviewFeature(node, sites, events));
+    cluster.certificates.watchClock(overview::disputedClockLead);
+    add(new DriftFeature(node, overview.reports()));
+    OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
+    add(new AdminFeature(node, placement, overview, ollama.models(), vectors));
+    add(new SupportFeature(node, process, restart::complete));
+    add(new ConsoleFeature(node, () -> httpEndpoint().port()));
+
+    add(new TrustFeature(node, cluster.certificates));
+    add(
+        new SignaturesFeature(
+            cluster.runtime,
+            shutdown,
+            new SignatureRepair(
+                node.models(),
+                requests.local.source(),
+                cluster.membership,
+                cluster.enrolled::current)));
+    DiagnosisFeature diagnosis = add(new DiagnosisFeature(node, sites, overview));
+    pipelines.reportSightings(
+        add(new AlertsFeature(node, diagnosis, overview.reports()))::onSighting);
+    cluster.isPairing = add(new PairingFeature(node))::hasLiveCode;
+    pairedComputers =
+        add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady))::pairedComputers;
+  }
+
+  private <T extends Feature> T add(T feature) {
+    features.add(feature);
+    return feature;
+  }
+
+  private SharedParts sharedParts() {
+    NodeStatus status =
+        new NodeStatus(
+            cluster.id,
+            cluster.advertisement,
+            cluster.membership,
+            cluster.members,
+            cluster.channels::isOutOfReach,
+            requests.serving,
+            requests.local.executor(),
+            this::problems,
+            () -> isReady() ? httpUrl() : "",
+            cluster.runtime::nanos);
+    return new SharedParts(
+        config,
+        cluster.state,
+        shutdown,
+        cluster.runtime,
+        cluster.loops,
+        cluster.blocking,
+        cluster.id,
+        cluster.advertisement,
+        cluster.membership,
+        cluster.members,
+        cluster.decisions,
+        cluster.enrolled,
+        cluster.tls,
+        cluster.channels,
+        cluster.peers,
+        cluster.outbound,
+        cluster.traffic,
+        policy.store(),
+        policy.revocations,
+        policy.access,
+        cluster.proofs,
+        requests.routing,
+        requests.local.executor(),
+        config.executorConfig().workers(),
+        requests.local.models(),
+        requests.serving,
+        requests.forwarder,
+        requests.served,
+        requests.ingress,
+        () ->
+            cluster.certificates.describe(
+                status.now().toBuilder().addAllPairedComputers(pairedComputers.get()).build()),
+        this::problems,
+        events,
+        new NodeSecrets(config.data(), System.getenv(), cluster.seal));
+  }
+
+  private MeshServer startMeshServer(ApiWiring ports) throws IOException {
+    int maxBytes = config.request().maxBytes();
+    List<PeerService> services = new ArrayList<>();
+    services.add(
+        new ForwardService(cluster.id, requests.serving, cluster.loops).asPeerService(maxBytes));
+    services.add(PeerService.of(streams));
+    services.add(relays.service());
+    features.forEach(feature -> services.addAll(feature.peerServices()));
+    services.addAll(ports.peerServices());
+    JoinService join =
+        new JoinService(
+            new JoinHandler(cluster.id, policy.store(), cluster.runtime, cluster.blocking),
+            cluster.enrolled,
+            policy.store(),
+            policy.access::isOpen,
+            config.allowUpgrades(),
+            policy.voterSearch);
+    return shutdown.add(
+        MeshServer.start(
+            address(config.mesh()),
+            cluster.tls,
+            cluster.enrolled,
+            cluster.channels.links(),
+            requests.inFlight,
+            services,
+            join,
+            cluster.loops,
+            maxBytes));
+  }
+
+  private List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(revocation.problems());
+    // A revoked node is cut off and paused, so its other problems would give wrong advice.
+    if (problems.isEmpty()) {
+      problems.addAll(cluster.certificates.problems());
+      problems.addAll(policy.first.problems());
+      Circuits.Usage relayed = relays.fullest();
+      new GrowthLimit(
+              ProblemKind.RELAY_FULL,
+              relayed.what(),
+              relayed.most(),
+              "add a node that the sites behind NATs can reach")
+          .check("", relayed.used())
+          .ifPresent(problems::add);
+      problems.addAll(requests.problems());
+      features.forEach(feature -> problems.addAll(feature.problems()));
+    }
+    problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
+    return FrozenPolicy.explain(
+        problems,
+        policy.store().status(),
+        cluster.members::all,
+        node -> cluster.enrolled.current().revoked(node).map(RevokedBody::name),
+        name());
+  }
+
+  /** True if clients should use this node. */
+  private boolean isReady() {
+    return phase.get() == Phase.READY && !policy.first.isAwaited() && !revocation.isReported();
+  }
+
+  private void stopWork() {
+    publishReadiness();
+    features.forEach(Feature::stopWork);
+  }
+
+  private synchronized void publishReadiness() {
+    api.setReady(isReady());
+  }
+
+  private static InetSocketAddress address(NodeConfig.Listen listen) {
+    return new InetSocketAddress(listen.bind(), listen.port());
+  }
+
+  /** The id of this node. */
+  public NodeId nodeId() {
+    return cluster.id;
+  }
+
+  /** The node's name, or the start of its id if it has none. */
+  public String name() {
+    return cluster.name();
+  }
+
+  /** The address for other nodes. */
+  public Endpoint meshEndpoint() {
+    return cluster.advertisement.mesh();
+  }
+
+  /** The address of the gRPC port for clients. */
+  public Endpoint apiEndpoint() {
+    return cluster.advertisement.api();
+  }
+
+  /** The address of the gRPC port in the form that CLI commands accept. */
+  public String apiAddress() {
+    return PortCertificates.address(config, apiEndpoint(), cluster.id);
+  }
+
+  /** The address that the HTTP port listens on; loopback if that has rules of its own. */
+  public Endpoint httpEndpoint() {
+    return new Endpoint(
+        config.http().trustsLoopback() ? "127.0.0.1" : config.http().bind(), rest.port());
+  }
+
+  /** The engines that the node has now. */
+  public List<EngineStatus> engines() {
+    return requests.engines.list();
+  }
+
+  private String httpUrl() {
+    NodeConfig.Http http = config.http();
+    String host = http.onLoopback() ? http.bind() : apiEndpoint().host();
+    return (http.plaintext() ? "http://" : "https://") + new Endpoint(host, rest.port());
+  }
+
+  /** The methods and paths that the HTTP port answers, those of all features included. */
+  public List<String> httpOperations() {
+    return rest.operations();
+  }
+
+  /** The node's metrics, those of all features included. */
+  public Metrics metrics() {
+    return requests.metrics;
+  }
+
+  /**
+   * Gives free memory back to the operating system, mainly when the node has become quiet. Call it
+   * only if the node has the process to itself.
+   */
+  public void reclaimMemoryWhenQuiet() {
+    shutdown.add(requests.startReclaimer(cluster.runtime));
+  }
+
+  /**
+   * Completes if the node must stop, so that the loader can start another release. The value is the
+   * exit status that tells the loader why.
+   */
+  public CompletionStage<Integer> restart() {
+    return restart;
+  }
+
+  /** Completes with the cause if a GPU has become unusable until the process restarts. */
+  public CompletionStage<String> gpuLoss() {
+    return gpuLoss;
+  }
+
+  /**
+   * Leaves the mesh and waits at most {@code limit} for running requests. Call {@link #close}
+   * afterwards.
+   */
+  public void drain(Duration limit) throws InterruptedException {
+    phase.set(Phase.STOPPING);
+    publishReadiness();
+    features.forEach(Feature::drain);
+    policy.handOver();
+    ClusterWiring.leave(gossip);
+    streams.close();
+    long end = cluster.runtime.nanos() + limit.toNanos();
+    mesh.shutdown();
+    api.shutdown();
+    rest.shutdown();
+    mesh.awaitEnd(end);
+    api.awaitEnd(end);
+    rest.awaitEnd(end);
+  }
+
+  @Override
+  public void close() {
+    phase.set(Phase.STOPPING);
+    shutdown.close();
+  }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What nodes of release 0.6 need from this module. The next release deletes this package and the
+ * calls to it. Depends on no other feature.
+ */
+@NullMarked
+package io.rhizome.node.daemon.previous;
+
+import org.jspecify.annotations.NullMarked;

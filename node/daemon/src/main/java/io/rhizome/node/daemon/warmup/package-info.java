@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The warm-up of the request path, which loads and compiles its code before the node is ready.
+ *
+ * <p>{@code WarmUpWiring} builds the request paths of two stand-in nodes on loopback. They share
+ * only code with the real node, so their requests appear in none of its metrics, and reach none of
+ * its engines and peers. This package has what surrounds them: their mesh, models, engine and
+ * client. Start reading at {@link io.rhizome.node.daemon.warmup.WarmUpClient}.
+ */
+@NullMarked
+package io.rhizome.node.daemon.warmup;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.engines;
+
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.engines.context.FittedChat;
+import io.rhizome.node.engines.context.FittedTexts;
+import io.rhizome.node.engines.context.OllamaModel;
+import io.rhizome.node.engines.continuation.ContinuedCall;
+import io.rhizome.node.engines.continuation.ContinuingEngine;
+import io.rhizome.node.engines.probe.EngineKind;
+import io.rhizome.node.engines.tenants.StoredResponses;
+import io.rhizome.node.engines.translate.Dialect;
+import io.rhizome.node.engines.translate.Fields;
+import io.rhizome.node.engines.translate.OllamaRequest;
+import io.rhizome.node.engines.translate.Translator;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.engine.AdaptedRequest;
+import io.rhizome.node.serving.engine.DeferredCall;
+import io.rhizome.node.serving.engine.EngineFailure;
+import io.rhizome.node.serving.engine.EngineListener;
+import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.engine.RequestBody;
+import io.rhizome.node.serving.engine.Requester;
+import io.rhizome.node.serving.engine.ResponseOrigin;
+import io.rhizome.node.serving.engine.StreamHandle;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings a request into the form that one engine takes: with the engine's name for the model, its
+ * own response ids, and in an API that it has.
+ *
+ * @param origins gives the origin of an engine's responses, with the model's name in the mesh
+ */
+record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> origins) {
+  private static final Set<String> EMBEDDINGS = Set.of("/api/embed", "/v1/embeddings");
+
+  /** Parses the body, so a large request must be adapted off the event loops. */
+  AdaptedRequest adapt(EngineRequest request, Offer offer, Requester requester)
+      throws MalformedException {
+    // Only a server that the node started for a GGUF model is never probed for its kind.
+    EngineKind kind = offer.engine().known().report().kind();
+    if (request.continues()) {
+      return ContinuedCall.adapt(request, continuing(offer, kind), requester);
+    }
+    // Ollama's cloud refuses what is too long.
+    boolean cuts = kind == EngineKind.OLLAMA && !offer.model().origin().isRemote();
+    boolean embeds = request.method().equals("POST") && EMBEDDINGS.contains(request.route());
+    BiFunction<EngineRequest, EngineListener, StreamHandle> engine =
+        embeds
+            ? fittingTexts(request, offer, kind, requester)
+            : (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply);
+    if (Translator.isOllama(request)
+        ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
+        : kind == EngineKind.OLLAMA
+            ? embeds
+            : kind == null && Translator.asksForDimensions(request)) {
+      return new Translator(
+              request, offer.model(), dialect(kind), requester, threads, wall(), engine)
+          .translate();
+    }
+    EngineRequest named = request.withModel(offer.model().requestName());
+    AdaptedRequest adapted =
+        request.path().startsWith("/v1/responses")
+            ? StoredResponses.adapt(named, origin(request, offer))
+            : AdaptedRequest.plain(named);
+    if (embeds) {
+      return through(adapted, answer -> engine.apply(adapted.request(), answer));
+    }
+    return cuts && OllamaRequest.mayBeCut(request)
+        ? fittingChat(adapted, offer, requester)
+        : adapted;
+  }
+
+  private AdaptedRequest fittingChat(AdaptedRequest adapted, Offer offer, Requester requester) {
+    EngineRequest request = adapted.request();
+    OllamaModel model = offer.engine().ollamaModel(offer.model());
+    if (model.takesUnchanged(request)) {
+      return adapted;
+    }
+    OllamaRequest own;
+    try {
+      own = OllamaRequest.read(request, model.shown().thinks(), requester, wall()).orElse(null);
+    } catch (MalformedException e) {
+      String why = String.valueOf(e.getMessage());
+      return AdaptedRequest.failing(
+          request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
+    }
+    if (own == null) {
+      return AdaptedRequest.failing(request, EngineFailure.noMemory());
+    }
+    AttachedEngine.Turn turn =
+        (engine, reply) -> new FittedChat(own, model, requester, threads, engine, reply).start();
+    return through(
+        adapted, answer -> offer.engine().send(offer.model(), request, requester, turn, answer));
+  }
+
+  private BiFunction<EngineRequest, EngineListener, StreamHandle> fittingTexts(
+      EngineRequest asked, Offer offer, @Nullable EngineKind kind, Requester requester) {
+    Boolean truncate = Fields.Survey.of(asked.body()).truncate();
+    FittedTexts.Engine engine =
+        new FittedTexts.Engine(
+            kind == null ? EngineKind.LLAMA_CPP : kind,
+            threads,
+            kind == EngineKind.OLLAMA
+                ? offer.engine().ollamaModel(offer.model()).askLoadedTokens()
+                : () -> CompletableFuture.completedFuture(offer.model().contextTokens()),
+            (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply));
+    return (sent, reply) ->
+        new FittedTexts(engine, asked, truncate, sent, requester, reply).start();
+  }
+
+  /** Returns a request that reaches the engine in another way. */
+  private static AdaptedRequest through(
+      AdaptedRequest adapted, Function<EngineListener, StreamHandle> engine) {
+    return new AdaptedRequest(
+        adapted.request(), (unused, reply) -> adapted.relay().start(engine, reply));
+  }
+
+  private InstantSource wall() {
+    return threads.loops().runtime().wall();
+  }
+
+  private ContinuingEngine continuing(Offer offer, @Nullable EngineKind kind) {
+    return new ContinuingEngine(
+        offer.model(),
+        dialect(kind),
+        kind == EngineKind.OLLAMA,
+        offer.engine().turnProbes,
+        (large, request, requester, reply) -> {
+          DeferredCall call = new DeferredCall();
+          try {
+            threads.execute(large, () -> call.set(send(request.get(), offer, requester, reply)));
+          } catch (RejectedExecutionException e) {
+            return EngineFailure.noMemory().report(reply);
+          }
+          return call;
+        });
+  }
+
+  private StreamHandle send(
+      EngineRequest request, Offer offer, Requester requester, EngineListener reply) {
+    try {
+      AdaptedRequest adapted = adapt(request, offer, requester);
+      EngineRequest sent = adapted.request();
+      return adapted
+          .relay()
+          .start(answer -> offer.engine().send(offer.model(), sent, requester, answer), reply);
+    } catch (MalformedException e) {
+      String why = String.valueOf(e.getMessage());
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
+    }
+  }
+
+  /** Keeps the client's name for the model, because its tenant may be allowed only that alias. */
+  private ResponseOrigin origin(EngineRequest request, Offer offer) throws MalformedException {
+    ResponseOrigin own = origins.apply(offer);
+    Optional<String> asked =
+        request.body().length == 0
+            ? ResponseOrigin.inPath(request.path()).map(ResponseOrigin::model)
+            : RequestBody.read(request.headers(), request.body()).model();
+    return asked
+        .filter(
+            name -> name.getBytes(StandardCharsets.UTF_8).length <= ResponseOrigin.MAX_MODEL_BYTES)
+        .map(name -> new ResponseOrigin(own.node(), own.engine(), name))
+        .orElse(own);
+  }
+
+  private static Dialect dialect(@Nullable EngineKind kind) {
+    return switch (kind == null ? EngineKind.LLAMA_CPP : kind) {
+      case LLAMA_CPP -> Dialect.LLAMA_CPP;
+      case LM_STUDIO -> Dialect.LM_STUDIO;
+      case OLLAMA -> Dialect.OLLAMA;
+      case VLLM -> Dialect.VLLM;
+      case SGLANG -> Dialect.SGLANG;
+      default -> Dialect.OPENAI;
+    };
+  }
+}

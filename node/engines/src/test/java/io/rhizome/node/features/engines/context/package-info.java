@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the choice of contexts. */
-@NullMarked
-package io.rhizome.node.features.engines.context;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Drives the state machines that say what the names of models stand for. Start reading at {@link
- * io.rhizome.node.features.decisions.DecisionsFeature}.
- */
-@NullMarked
-package io.rhizome.node.features.decisions;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of alerts, with several nodes in virtual time. */
-@NullMarked
-package io.rhizome.node.features.alerts;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the problems of the mesh. */
-@NullMarked
-package io.rhizome.node.features.diagnosis;
-
-import org.jspecify.annotations.NullMarked;

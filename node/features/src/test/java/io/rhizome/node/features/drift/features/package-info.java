@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the features of drift. */
-@NullMarked
-package io.rhizome.node.features.drift.features;
-
-import org.jspecify.annotations.NullMarked;

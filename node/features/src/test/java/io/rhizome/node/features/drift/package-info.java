@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the sampling for drift. */
-@NullMarked
-package io.rhizome.node.features.drift;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.batch;
+
+import io.rhizome.node.jobs.DailyWindow;
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobPlacement;
+import io.rhizome.node.jobs.JobStatus;
+import io.rhizome.node.jobs.Outlook;
+import io.rhizome.node.jobs.ResultPages;
+import io.rhizome.node.jobs.Usage;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.serving.api.json.BatchLine;
+import io.rhizome.v1.JobEstimate;
+import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobResult;
+import io.rhizome.v1.JobSite;
+import io.rhizome.v1.ListJobsResponse;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Converts jobs and their results to API messages. */
+public final class JobMessages {
+  /** The request prefix searched for the id, which follows the model's name and version. */
+  private static final int ID_WITHIN_BYTES = 4 << 10;
+
+  private JobMessages() {}
+
+  public static JobInfo info(JobStatus status) {
+    Job job = status.job();
+    JobPlacement placement = job.spec().placement();
+    Usage used = status.bill().total();
+    boolean done = status.state() == JobStatus.State.DONE;
+    long endMillis = done ? used.endMillis() : status.outlook().rest().endMillis();
+    long finishByMillis = placement.finishBy().map(Instant::toEpochMilli).orElse(0L);
+    return JobInfo.newBuilder()
+        .setId(job.id().name())
+        .setTenant(job.spec().tenant())
+        .setModel(job.spec().model())
+        .setVersion(job.spec().version())
+        .setPriority(job.spec().priority())
+        .setState(status.state().name())
+        .setItems(job.items())
+        .setDone(status.done())
+        .setFailed(status.failed())
+        .setRunning(status.running())
+        .setSubmittedMillis(job.submittedMillis())
+        .setExpiresMillis(status.expiresMillis())
+        .addAllWaiting(status.waiting())
+        .setReruns(status.reruns())
+        .setObjective(placement.objective().word())
+        .setWindow(placement.window().map(DailyWindow::toString).orElse(""))
+        .setOnMains(placement.mains())
+        .setFromSite(job.spec().source().site())
+        .setFinishByMillis(finishByMillis)
+        .addAllSites(sites(status))
+        .setCost(used.cost())
+        .setEstimatedCost(used.cost() + status.outlook().rest().cost())
+        .setEndMillis(endMillis)
+        .setLate(done ? finishByMillis > 0 && endMillis > finishByMillis : status.outlook().late())
+        .build();
+  }
+
+  /** Joins the choice and the bill, site by site. */
+  private static List<JobSite> sites(JobStatus status) {
+    Map<String, JobSite.Builder> sites = new LinkedHashMap<>();
+    for (Outlook.Choice choice : status.outlook().sites()) {
+      sites.put(
+          choice.site(),
+          JobSite.newBuilder()
+              .setSite(choice.site())
+              .setExcluded(choice.excluded())
+              .setNeedsModel(choice.needsModel())
+              .setAlone(estimate(choice.alone()))
+              .setPlanned(estimate(choice.planned())));
+    }
+    status
+        .bill()
+        .sites()
+        .forEach(
+            (site, used) ->
+                sites
+                    .computeIfAbsent(site, JobSite.newBuilder()::setSite)
+                    .setItems(used.items())
+                    .setRunSeconds(used.runSeconds())
+                    .setMovedBytes(used.movedBytes() + used.modelBytes())
+                    .setComputeCost(used.computeCost())
+                    .setTransferCost(used.transferCost()));
+    return sites.values().stream().map(JobSite.Builder::build).toList();
+  }
+
+  private static JobEstimate estimate(Outlook.Estimate of) {
+    return JobEstimate.newBuilder()
+        .setItems(of.items())
+        .setCost(of.cost())
+        .setStartMillis(of.startMillis())
+        .setEndMillis(of.endMillis())
+        .build();
+  }
+
+  public static ListJobsResponse list(List<JobStatus> jobs) {
+    ListJobsResponse.Builder list = ListJobsResponse.newBuilder();
+    jobs.forEach(status -> list.addJobs(info(status)));
+    return list.build();
+  }
+
+  /** Converts an item's result. The id of a failed item is read from {@code pages}. */
+  public static JobResult result(ResultPages pages, ItemResult result) {
+    JobResult.Builder message = JobResult.newBuilder().setItem(result.item());
+    if (result.failed()) {
+      byte[] start = pages.itemStart(result, ID_WITHIN_BYTES);
+      return message
+          .setError(result.error())
+          .setId(RequestHead.idIn(start))
+          .setBatch(BatchLine.isStartOf(start))
+          .build();
+    }
+    try {
+      return message.setAnswer(RawMessages.inferResponse(result.value())).build();
+    } catch (IOException e) {
+      throw new IllegalStateException("the result of item " + result.item() + " is malformed", e);
+    }
+  }
+}

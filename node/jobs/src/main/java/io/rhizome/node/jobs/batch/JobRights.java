@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.batch;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.enrollment.Enrollments;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Applies the rights of nodes to jobs. The nodes of a site share one job store, in which each can
+ * read and write. A site therefore takes and runs a job only if all its admitted nodes may serve
+ * it. Thread-safe; does not block.
+ *
+ * @param modelOf gives the model that a name or an alias stands for
+ */
+record JobRights(Supplier<Enrollments> enrollments, UnaryOperator<String> modelOf) {
+  /** Returns why a node may neither send nor get the items and results of a job. */
+  Optional<String> objectionToNode(NodeId node, JobSpec spec) {
+    return Optional.ofNullable(enrollments.get().limited(node))
+        .flatMap(limited -> objection(limited, spec));
+  }
+
+  /** Returns why a site may not store a job. The empty name is no site, and has no nodes. */
+  Optional<String> objectionToSite(String site, JobSpec spec) {
+    return enrollments.get().limited().stream()
+        .filter(node -> site.equals(node.labels().get("site")))
+        .flatMap(node -> objection(node, spec).stream())
+        .findFirst()
+        .map(objection -> "all nodes of site " + site + " store its jobs, also " + objection);
+  }
+
+  /** Returns why this node, at its site, may neither store nor run a job. */
+  Optional<String> objectionHere(NodeId self, String site, JobSpec spec) {
+    return objectionToNode(self, spec)
+        .or(() -> objectionToSite(site, spec))
+        .map(objection -> objection + "; use another site, or see `rhizome node rights`");
+  }
+
+  private Optional<String> objection(Roster.Entry node, JobSpec spec) {
+    return Optional.ofNullable(node.rights().objection(spec.tenant(), modelOf.apply(spec.model())))
+        .map(objection -> "node " + node.name() + ": " + objection);
+  }
+}

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.models.decisions.exchange;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.DecisionServiceGrpc;
+import io.rhizome.mesh.v1.ExchangeDecisionsRequest;
+import io.rhizome.mesh.v1.ExchangeDecisionsResponse;
+import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.transport.CallingPeer;
+import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.decisions.Decision;
+import io.rhizome.node.models.decisions.DecisionExchange;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Drives the {@link DecisionExchange}. It has no timer while the node owes no call. */
+public final class DecisionsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(DecisionsFeature.class);
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The longest wait for the decisions of a peer that was just met. */
+  private static final Duration HEARING_LIMIT = Duration.ofSeconds(3);
+
+  /** As long as a leaf's answer about a far model is fresh. */
+  private static final long FAR_PERIOD_NANOS = 30_000_000_000L;
+
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+  private final DecisionsContext node;
+  private final RoundDriver driver;
+  private final Set<Decision> changed = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean stepWaits = new AtomicBoolean();
+
+  /** The view that {@link #heard} refers to; null before the first step. */
+  private volatile @Nullable MembershipView handled;
+
+  private volatile CompletableFuture<Void> heard = DONE;
+
+  // The following fields are confined to the driver.
+  private final DecisionExchange exchange;
+  private long farNanos;
+
+  public DecisionsFeature(DecisionsContext node) {
+    this.node = node;
+    exchange = new DecisionExchange(node.id(), node.decisions().register(), new PolicyRules());
+    driver = node.shutdown().add(node.runtime().rounds("decisions", new Rounds()));
+    farNanos = nanos();
+    node.decisions().setHeard(this::whenHeard);
+    node.decisions()
+        .onChange(
+            decision -> {
+              changed.add(decision);
+              requestStep();
+            });
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new Service()));
+  }
+
+  @Override
+  public void start() {
+    node.membership().onChange(view -> requestStep());
+    requestStep();
+  }
+
+  private long nanos() {
+    return node.runtime().nanos();
+  }
+
+  private void requestStep() {
+    if (!stepWaits.getAndSet(true)) {
+      driver.execute(this::step);
+    }
+  }
+
+  private CompletableFuture<Void> whenHeard() {
+    MembershipView known = handled;
+    boolean current = known != null && known.version() == node.membership().get().version();
+    if (current && heard.isDone()) {
+      return DONE;
+    }
+    CompletableFuture<Void> answered =
+        driver
+            .submit(
+                () -> {
+                  step();
+                  return true;
+                })
+            .thenCompose(stepped -> heard)
+            .exceptionally(tooManyWait -> null);
+    return node.runtime().completeOnTimeout(answered, null, HEARING_LIMIT);
+  }
+
+  private void step() {
+    stepWaits.set(false);
+    MembershipView view = node.membership().get();
+    MembershipView known = handled;
+    if (known == null || known.version() != view.version()) {
+      exchange.onView(nanos(), view);
+    }
+    List<Decision> news = List.copyOf(changed);
+    news.forEach(changed::remove);
+    exchange.onChange(nanos(), news);
+    node.decisions().register().makeRoom(this::heldNames);
+    if (!exchange.isAsking()) {
+      heard.complete(null);
+    } else if (heard.isDone()) {
+      heard = new CompletableFuture<>();
+    }
+    handled = view;
+    exchange.takeDue(nanos()).forEach(this::call);
+    driver.wake();
+  }
+
+  private Set<String> heldNames() {
+    return node.members().all().stream()
+        .flatMap(member -> member.models().stream())
+        .map(Residency::model)
+        .collect(Collectors.toSet());
+  }
+
+  private void call(DecisionExchange.Call call) {
+    var unused =
+        node.peers()
+            .call(
+                call.peer(),
+                DecisionServiceGrpc.getExchangeMethod(),
+                call.request(),
+                PeerCalls.within(CALL_TIMEOUT))
+            .whenCompleteAsync(
+                (answer, failure) -> {
+                  if (failure != null) {
+                    log.debug("no exchange of decisions with {}", call.peer().shortName(), failure);
+                  }
+                  exchange.onEnd(nanos(), call, answer);
+                  step();
+                },
+                driver);
+  }
+
+  @Override
+  public void drain() {
+    driver.close();
+  }
+
+  private boolean seesFarMembers() {
+    return !node.membership().far().fetched().members().isEmpty();
+  }
+
+  private final class Rounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return exchange.hasWork() || seesFarMembers();
+    }
+
+    @Override
+    public void runRound() {
+      if (nanos() - farNanos >= FAR_PERIOD_NANOS) {
+        farNanos = nanos();
+        exchange.askForFarNames(farNanos);
+      }
+      step();
+    }
+
+    @Override
+    public long intervalNanos() {
+      return INTERVAL.toNanos();
+    }
+
+    @Override
+    public boolean canSleep() {
+      return !exchange.hasWork();
+    }
+  }
+
+  private final class PolicyRules implements DecisionExchange.Rules {
+    @Override
+    public String siteOf(NodeId member) {
+      return node.enrolled().labels(member).getOrDefault("site", "");
+    }
+
+    @Override
+    public boolean isLeaf(String site) {
+      return node.links().prices().isLeaf(site);
+    }
+
+    @Override
+    public NodeRights rights(NodeId member) {
+      Roster.Entry limited = node.enrolled().current().limited(member);
+      return limited == null ? NodeRights.ALL : limited.rights();
+    }
+
+    @Override
+    public long stepLimit() {
+      return node.runtime().wallMillis() / 1_000;
+    }
+  }
+
+  /** Answers once the caller's news are on disk, because the caller does not repeat them. */
+  private final class Service extends DecisionServiceGrpc.DecisionServiceImplBase {
+    @Override
+    public void exchange(
+        ExchangeDecisionsRequest request, StreamObserver<ExchangeDecisionsResponse> observer) {
+      NodeId caller = CallingPeer.KEY.get();
+      var unused =
+          driver
+              .submit(() -> exchange.answer(caller, request))
+              .thenCompose(answer -> node.decisions().saved().thenApply(done -> answer))
+              .whenComplete(
+                  (answer, failure) -> {
+                    if (failure == null) {
+                      observer.onNext(answer);
+                      observer.onCompleted();
+                    } else {
+                      observer.onError(Status.UNAVAILABLE.withCause(failure).asException());
+                    }
+                  });
+    }
+  }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.models.vectors;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.example.VectorProbe;
+import io.rhizome.node.mesh.members.EngineResidency;
+import io.rhizome.node.models.AbsentHolders;
+import io.rhizome.node.models.decisions.Decision;
+import io.rhizome.node.models.support.BoundedWait;
+import io.rhizome.node.models.support.ModelException;
+import io.rhizome.node.models.versions.VersionManifests;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
+import io.rhizome.store.vectors.VectorFingerprint;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+
+/**
+ * Finds the vectors of a version. A node that has run an embedder writes its fingerprint to the
+ * register of decisions, so that others need neither its files nor its holders. A version without
+ * an entry, such as one from release 0.6, is fetched and tried once. Thread-safe; blocks.
+ */
+final class Fingerprints {
+  /** Changes of models that are no embedders wait this long for a silent holder. */
+  private static final Duration MANIFEST_LIMIT = Duration.ofSeconds(5);
+
+  private static final Duration TRIAL_LIMIT = Duration.ofHours(1);
+
+  private final VectorsContext node;
+
+  Fingerprints(VectorsContext node) {
+    this.node = node;
+  }
+
+  /** Returns the copies of a model, also those on absent nodes. */
+  List<Residency> copiesOf(String model) {
+    return Stream.of(
+            node.models().resident().stream(),
+            node.membership().get().models(),
+            node.manifests().missing().absent().all().map(AbsentHolders.Holding::model))
+        .flatMap(copies -> copies)
+        .filter(held -> held.model().equals(model) && !EngineResidency.isEngineModel(held))
+        .toList();
+  }
+
+  /** Returns the vectors of a version. One that no node has gives none. */
+  Vectors of(String model, long version) {
+    String label = model + ":" + version;
+    Optional<Digest> id = idOf(model, version);
+    if (id.isEmpty()) {
+      return Vectors.none(label);
+    }
+    return recorded(model, id.get())
+        .map(known -> Vectors.of(label, known))
+        .orElseGet(() -> find(model, version, label));
+  }
+
+  /** Returns the vectors of a version as far as they are recorded. Does not block. */
+  Vectors known(String model, long version) {
+    String label = model + ":" + version;
+    return idOf(model, version)
+        .flatMap(id -> recorded(model, id))
+        .map(known -> Vectors.of(label, known))
+        .orElse(new Vectors(label, null, null, "no node has run it yet"));
+  }
+
+  private Optional<Digest> idOf(String model, long version) {
+    return new VersionManifests(copiesOf(model).stream())
+        .manifest(model, version)
+        .map(Digest::parse);
+  }
+
+  Manifest manifestOf(String model, long version) throws ModelException {
+    return await(
+        node.manifests()
+            .find(model, version == 0 ? node.names().described(model, 0).version() : version),
+        MANIFEST_LIMIT,
+        model + ":" + version);
+  }
+
+  private Vectors find(String model, long version, String label) {
+    Manifest manifest;
+    try {
+      manifest = manifestOf(model, version);
+    } catch (ModelException e) {
+      return new Vectors(label, null, null, String.valueOf(e.getMessage()));
+    }
+    return VectorProbe.embeds(manifest)
+        ? awaitTrial(
+            node.models().trials().tryVersion(model, version, this::probeAndRecord),
+            manifest,
+            label)
+        : Vectors.none(label);
+  }
+
+  /** Returns the vectors of a model whose files are in the store, although it is not kept yet. */
+  Vectors ofArriving(SignedManifest model) {
+    if (!VectorProbe.embeds(model.manifest())) {
+      return Vectors.none(label(model));
+    }
+    return recorded(model.manifest().name(), model.id())
+        .map(known -> Vectors.of(label(model), known))
+        .orElseGet(
+            () ->
+                awaitTrial(
+                    node.models().trials().tryFiles(model, this::probeAndRecord),
+                    model.manifest(),
+                    label(model)));
+  }
+
+  private static Vectors awaitTrial(
+      CompletableFuture<Vectors> trial, Manifest model, String label) {
+    try {
+      return await(trial, TRIAL_LIMIT, label);
+    } catch (ModelException e) {
+      return new Vectors(label, null, model, String.valueOf(e.getMessage()));
+    }
+  }
+
+  static <T> T await(CompletableFuture<T> result, Duration limit, String what)
+      throws ModelException {
+    try {
+      return BoundedWait.forResult(result, limit, what);
+    } catch (ExecutionException e) {
+      throw new ModelException(
+          ModelException.Code.UNAVAILABLE, String.valueOf(BoundedWait.cause(e).getMessage()), e);
+    }
+  }
+
+  /** Runs an embedder that the executor has loaded. */
+  Vectors probe(SignedManifest loaded) throws ModelException {
+    try {
+      return Vectors.of(
+          label(loaded),
+          VectorProbe.take(node.executor(), loaded.id(), loaded.manifest(), node.runtime()::nanos));
+    } catch (IOException e) {
+      return new Vectors(
+          label(loaded), null, loaded.manifest(), label(loaded) + ": " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ModelException(ModelException.Code.UNAVAILABLE, "this node is stopping", e);
+    }
+  }
+
+  private Vectors probeAndRecord(SignedManifest loaded) throws ModelException {
+    Vectors vectors = probe(loaded);
+    record(loaded, vectors);
+    return vectors;
+  }
+
+  void record(SignedManifest model, Vectors vectors) {
+    String name = model.manifest().name();
+    if (vectors.fingerprint() != null && recorded(name, model.id()).isEmpty()) {
+      node.decisions()
+          .register()
+          .decide(Decision.Kind.VECTORS, key(name, model.id()), vectors.fingerprint().toText());
+    }
+  }
+
+  private Optional<VectorFingerprint> recorded(String model, Digest id) {
+    return Optional.ofNullable(
+            node.decisions().register().get(Decision.Kind.VECTORS, key(model, id)))
+        .flatMap(entry -> VectorFingerprint.parse(entry.value()));
+  }
+
+  private static String key(String model, Digest id) {
+    return model + "/" + id.toString().substring(0, 16);
+  }
+
+  private static String label(SignedManifest model) {
+    return model.manifest().name() + ":" + model.manifest().version();
+  }
+}

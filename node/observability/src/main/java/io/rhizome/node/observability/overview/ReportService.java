@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.observability.overview;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.node.mesh.feature.MethodPermissions;
+import io.rhizome.node.mesh.feature.Permission;
+import io.rhizome.node.observability.reports.MeshReports;
+import io.rhizome.v1.EventAnswer;
+import io.rhizome.v1.EventQuery;
+import io.rhizome.v1.ReportAnswer;
+import io.rhizome.v1.ReportQuery;
+import io.rhizome.v1.ReportServiceGrpc;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+/** Serves the reports and events of the mesh to viewers. Does not block. */
+final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
+  static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          .allow(
+              Permission.OBSERVE,
+              ReportServiceGrpc.getGetReportsMethod(),
+              ReportServiceGrpc.getListEventsMethod());
+
+  /** An answer may take megabytes here and seconds at its holders. */
+  private static final int MAX_QUERIES = 16;
+
+  private final MeshReports reports;
+  private final Semaphore queries = new Semaphore(MAX_QUERIES);
+
+  ReportService(MeshReports reports) {
+    this.reports = reports;
+  }
+
+  @Override
+  public void getReports(ReportQuery query, StreamObserver<ReportAnswer> observer) {
+    answer(limited(() -> reports.read(query)), observer);
+  }
+
+  @Override
+  public void listEvents(EventQuery query, StreamObserver<EventAnswer> observer) {
+    answer(limited(() -> reports.events(query)), observer);
+  }
+
+  private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> query) {
+    if (!queries.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription(MAX_QUERIES + " queries for reports are running; try again")
+              .asRuntimeException());
+    }
+    return query.get().whenComplete((answer, failure) -> queries.release());
+  }
+
+  /** Ends a call with the outcome of a query. */
+  static <T> void answer(CompletableFuture<T> query, StreamObserver<T> observer) {
+    var unused =
+        query.whenComplete(
+            (answer, failure) -> {
+              if (failure == null) {
+                observer.onNext(answer);
+                observer.onCompleted();
+              } else {
+                observer.onError(statusOf(failure).asRuntimeException());
+              }
+            });
+  }
+
+  private static Status statusOf(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (cause instanceof IllegalArgumentException bad) {
+      return Status.INVALID_ARGUMENT.withDescription(bad.getMessage());
+    }
+    Status status = Status.fromThrowable(failure);
+    return status.getCode() == Status.Code.UNKNOWN
+        ? Status.UNAVAILABLE.withDescription(String.valueOf(cause))
+        : status;
+  }
+}

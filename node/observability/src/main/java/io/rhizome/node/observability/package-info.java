@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What operators see of the mesh: metrics, logs and traces ({@code telemetry}), the history ({@code
+ * reports}, {@code overview}), problems ({@code diagnosis}), {@code alerts} and {@code drift}.
+ */
+@NullMarked
+package io.rhizome.node.observability;
+
+import org.jspecify.annotations.NullMarked;

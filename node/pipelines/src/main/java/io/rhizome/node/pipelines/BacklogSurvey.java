@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import io.grpc.Status;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.pipelines.sinks.SetAsideQueues;
+import io.rhizome.node.pipelines.sinks.SinkQueue;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.resources.BacklogLosses;
+import io.rhizome.node.policy.resources.Kind;
+import io.rhizome.v1.Backlog;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.DiscardBacklogsRequest;
+import io.rhizome.v1.ListBacklogsRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Finds the results that wait in queues, here and on other nodes. Thread-safe; does not block. */
+final class BacklogSurvey {
+  /** A node counts as silent after this time, which ends before a command's call does. */
+  private static final Duration LIMIT = Duration.ofSeconds(7);
+
+  private final PipelinesContext node;
+  private final PipelineDriver driver;
+
+  BacklogSurvey(PipelinesContext node, PipelineDriver driver) {
+    this.node = node;
+    this.driver = driver;
+  }
+
+  String nodeName() {
+    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+  }
+
+  Backlogs own() {
+    Backlogs.Builder own = Backlogs.newBuilder();
+    for (LocalPipeline pipeline : driver.pipelines().values()) {
+      for (SinkQueue queue : pipeline.queues()) {
+        long results = queue.size();
+        if (results > 0) {
+          own.addBacklogsBuilder()
+              .setPipeline(pipeline.spec.name())
+              .setSink(queue.spec().name())
+              .setResults(results)
+              .setFlowing(pipeline.isFlowing(queue));
+        }
+      }
+      long messages = pipeline.queuedMessages();
+      if (messages > 0) {
+        own.addBacklogsBuilder()
+            .setPipeline(pipeline.spec.name())
+            .setSink(BacklogLosses.OWN_MESSAGES)
+            .setResults(messages);
+      }
+    }
+    own.addAllBacklogs(driver.setAside().list());
+    own.getBacklogsBuilderList().forEach(backlog -> backlog.setNode(nodeName()));
+    if (!driver.knowsAllQueues()) {
+      own.putSilentNodes(nodeName(), node.traffic().site());
+    }
+    return own.build();
+  }
+
+  /** Asks one node or all. A queue may be at any node, because a pipeline's site can change. */
+  CompletableFuture<Backlogs> list(ListBacklogsRequest request) {
+    String id = request.getNodeId();
+    List<CompletableFuture<Backlogs>> parts =
+        node.members().all().stream()
+            .filter(member -> id.isEmpty() || id.equals(member.id().toString()))
+            .map(this::ask)
+            .toList();
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              Backlogs.Builder all = Backlogs.newBuilder();
+              parts.forEach(part -> all.mergeFrom(part.join()));
+              return all.build();
+            });
+  }
+
+  private CompletableFuture<Backlogs> ask(KnownMember member) {
+    if (member.id().equals(node.id())) {
+      return CompletableFuture.completedFuture(own());
+    }
+    Backlogs silent = Backlogs.newBuilder().putSilentNodes(member.name(), member.site()).build();
+    CompletableFuture<Backlogs> answer =
+        node.peers()
+            .call(
+                member.id(),
+                PipelinePeerServiceGrpc.getListBacklogsMethod(),
+                ListBacklogsRequest.getDefaultInstance(),
+                PeerCalls.within(LIMIT))
+            .exceptionally(failure -> silent);
+    return node.runtime().completeOnTimeout(answer, silent, LIMIT);
+  }
+
+  /**
+   * Names the backlogs that a proposal would leave without their sinks. Anybody can send a
+   * proposal, so only one that an operator signed causes calls and learns of queues.
+   */
+  CompletableFuture<List<String>> lossesOf(Proposal proposal) {
+    boolean ofPipelines =
+        proposal.changes().stream()
+            .anyMatch(change -> change.key().kind().equals(Kind.PIPELINE.text()));
+    if (ofPipelines && isSignedByOperator(proposal)) {
+      BacklogLosses losses = new BacklogLosses(node.policy().snapshot(), proposal.changes());
+      if (losses.arePossible()) {
+        return list(ListBacklogsRequest.getDefaultInstance()).thenApply(losses::among);
+      }
+    }
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  private boolean isSignedByOperator(Proposal proposal) {
+    if (proposal.proof().by() != Proof.By.OPERATOR) {
+      return false;
+    }
+    NodeId signer = NodeId.parse(proposal.proof().subject());
+    return node.proofs()
+        .isSignedByOperator(
+            signer.bytes(),
+            proposal.signedBytes().toArray(),
+            proposal.proof().signature().toArray());
+  }
+
+  /** Deletes set-aside queues of this node, and returns them. */
+  CompletableFuture<Backlogs> discard(DiscardBacklogsRequest request) {
+    return driver.thread().submit(() -> discardNow(request));
+  }
+
+  private Backlogs discardNow(DiscardBacklogsRequest request) {
+    Backlogs.Builder discarded = Backlogs.newBuilder();
+    for (Backlog backlog : driver.setAside().list()) {
+      if (backlog.getPipeline().equals(request.getPipeline())
+          && (request.getSink().isEmpty() || backlog.getSink().equals(request.getSink()))) {
+        try {
+          if (!request.getDryRun()) {
+            driver.setAside().discard(backlog);
+          }
+        } catch (IOException e) {
+          throw Status.INTERNAL.withDescription("cannot delete a queue: " + e).asRuntimeException();
+        }
+        discarded.addBacklogs(backlog.toBuilder().setNode(nodeName()));
+      }
+    }
+    return discarded.build();
+  }
+
+  /** One problem for each queue that is set aside. */
+  List<Problem> problems() {
+    return driver.setAside().list().stream()
+        .map(
+            backlog ->
+                ProblemKind.PIPELINE_SINK.of(
+                    backlog.getPipeline() + "/" + backlog.getSink(),
+                    node.traffic().site(),
+                    "on " + nodeName() + ", " + SetAsideQueues.describe(backlog),
+                    "apply the pipeline with %s, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
+                        .formatted(
+                            BacklogLosses.isOfMessages(backlog.getSink())
+                                ? "an MQTT source"
+                                : "a sink of that name",
+                            backlog.getPipeline(),
+                            backlog.getSink(),
+                            nodeName())))
+        .toList();
+  }
+}

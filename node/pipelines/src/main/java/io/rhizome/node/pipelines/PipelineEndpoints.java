@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.util.RawValue;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.Status;
+import io.rhizome.mesh.v1.PipelineFrame;
+import io.rhizome.node.base.text.MessageJson;
+import io.rhizome.node.executor.image.MediaFormat;
+import io.rhizome.node.mesh.feature.AdminRoutes;
+import io.rhizome.node.mesh.feature.Permission;
+import io.rhizome.node.policy.access.Role;
+import io.rhizome.node.serving.ports.rest.AdminCalls;
+import io.rhizome.node.serving.ports.rest.RestGuard;
+import io.rhizome.v1.ListPipelinesResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * The REST routes of pipelines.
+ *
+ * @param list lists all pipelines
+ * @param frames finds a pipeline's latest frame; its second argument is true for a viewer
+ */
+public record PipelineEndpoints(
+    AdminRoutes routes,
+    Supplier<CompletableFuture<ListPipelinesResponse>> list,
+    BiFunction<String, Boolean, CompletableFuture<PipelineFrame>> frames) {
+
+  public void add() {
+    routes.adminGet("pipelines", routes.observe(query -> list.get().thenApply(MessageJson::of)));
+    routes.adminGet(
+        "pipelines/{name}/frame", routes.guarded(Permission.OBSERVE, (ctx, query) -> frame(ctx)));
+  }
+
+  /** A port that needs no keys still shows no frames without one. */
+  private CompletableFuture<JsonNode> frame(ServiceRequestContext ctx) {
+    boolean operator = AdminCalls.hasProof(ctx);
+    if (!operator && RestGuard.caller(ctx).role() != Role.VIEWER) {
+      throw Status.UNAUTHENTICATED
+          .withDescription("frames need an operator's proof or a viewer's API key")
+          .asRuntimeException();
+    }
+    return frames
+        .apply(String.valueOf(ctx.pathParam("name")), !operator)
+        .thenApplyAsync(PipelineEndpoints::toJson, routes.blocking());
+  }
+
+  private static JsonNode toJson(PipelineFrame frame) {
+    if (frame.getImage().isEmpty()) {
+      throw Status.NOT_FOUND
+          .withDescription("the pipeline has not run on an image yet")
+          .asRuntimeException();
+    }
+    MediaFormat format =
+        MediaFormat.of(frame.getImage().asReadOnlyByteBuffer()).orElse(MediaFormat.JPEG);
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("media_type", format.imageType())
+        .put("image", frame.getImage().toByteArray())
+        .putRawValue("result", new RawValue(frame.getResult()));
+  }
+}

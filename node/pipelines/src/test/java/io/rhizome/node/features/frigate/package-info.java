@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the detector for Frigate. */
-@NullMarked
-package io.rhizome.node.features.frigate;
-
-import org.jspecify.annotations.NullMarked;

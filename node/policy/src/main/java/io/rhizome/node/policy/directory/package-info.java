@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The directory of a fleet. Gossip tells a leaf nothing of other leaves, so it asks a node that is
+ * no leaf when it needs one. Depends on no other feature. Start reading at {@link
+ * io.rhizome.node.policy.directory.DirectoryFeature}.
+ *
+ * <p>A request for a far model: {@code EnteringRequest} -> {@code FarMembers} -> {@code
+ * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryAnswers}.
+ *
+ * <p>In a protected mesh a leaf also lacks the admissions of other leaves. They come with the
+ * directory's answers, from {@code CallerLookups} and {@code AdmissionPages}, or from {@code
+ * Introductions} while no directory is in reach.
+ */
+@NullMarked
+package io.rhizome.node.policy.directory;
+
+import org.jspecify.annotations.NullMarked;

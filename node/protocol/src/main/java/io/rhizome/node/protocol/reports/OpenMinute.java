@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.protocol.reports;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.v1.LinkReport;
+import io.rhizome.v1.Report;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/** Counts a node's requests until their minute is closed. Thread-safe. */
+public final class OpenMinute {
+  /** The name for requests that named no model, or none that a model could have. */
+  public static final String UNKNOWN_MODEL = "(unknown)";
+
+  /** Clients choose the names of failed requests, which may take only some of the rows. */
+  private static final int MAX_MODELS_WITH_FAILURE_FIRST = 64;
+
+  private static final int MAX_PEERS = 4_096;
+
+  /**
+   * Alerts repeat a client's name in commands and chat messages, so it has no special character.
+   */
+  private static final Pattern MODEL_NAME = Pattern.compile("[\\w.:/@+-]{1,128}");
+
+  private final Map<String, ModelSum> models = new HashMap<>();
+  private final Map<NodeId, LinkReport.Builder> peers = new HashMap<>();
+  private int modelsWithFailureFirst;
+
+  public synchronized void addSuccess(String model, long nanos) {
+    sumOf(model).addSuccess(nanos);
+  }
+
+  /** Counts a failed request. The name of its model may be any text. */
+  public synchronized void addFailure(String model, String reason) {
+    String name = model;
+    if (!models.containsKey(name)) {
+      name = MODEL_NAME.matcher(model).matches() ? model : UNKNOWN_MODEL;
+      if (!models.containsKey(name) && ++modelsWithFailureFirst > MAX_MODELS_WITH_FAILURE_FIRST) {
+        name = ReportSum.OTHER_MODELS;
+      }
+    }
+    sumOf(name).addFailures(reason, 1);
+  }
+
+  public synchronized void addTokens(String model, long input, long output) {
+    sumOf(model).addTokens(input, output);
+  }
+
+  public synchronized void addFirstToken(String model, long nanos) {
+    sumOf(model).addFirstToken(nanos);
+  }
+
+  private ModelSum sumOf(String model) {
+    boolean fits = models.size() < ReportSum.MAX_ROWS || models.containsKey(model);
+    return models.computeIfAbsent(fits ? model : ReportSum.OTHER_MODELS, name -> new ModelSum());
+  }
+
+  /** Counts an attempt that was sent to a peer. */
+  public synchronized void addAttempt(NodeId peer) {
+    LinkReport.Builder link = linkTo(peer);
+    link.setAttempts(link.getAttempts() + 1);
+  }
+
+  /** Counts an attempt that a peer did not answer. */
+  public synchronized void addLostAttempt(NodeId peer) {
+    LinkReport.Builder link = linkTo(peer);
+    link.setFailed(link.getFailed() + 1);
+  }
+
+  private LinkReport.Builder linkTo(NodeId peer) {
+    return peers.size() < MAX_PEERS || peers.containsKey(peer)
+        ? peers.computeIfAbsent(peer, first -> LinkReport.newBuilder())
+        : LinkReport.newBuilder();
+  }
+
+  /** Returns the models and links so far. Each peer has a link, named after its site. */
+  public synchronized Report.Builder peek(Function<NodeId, String> siteOf) {
+    Report.Builder report = Report.newBuilder();
+    models.forEach((name, sum) -> report.addModels(sum.toReport(name)));
+    peers.forEach((peer, link) -> report.addLinks(link.setTo(siteOf.apply(peer)).build()));
+    return report;
+  }
+
+  /** Returns what {@link #peek} does, and begins the next minute. */
+  public synchronized Report.Builder take(Function<NodeId, String> siteOf) {
+    Report.Builder report = peek(siteOf);
+    models.clear();
+    peers.clear();
+    modelsWithFailureFirst = 0;
+    return report;
+  }
+}

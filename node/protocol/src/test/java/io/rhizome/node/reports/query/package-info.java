@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of the reading of reports. */
-@NullMarked
-package io.rhizome.node.reports.query;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Converts the Open Inference Protocol's messages to the executor's tensors and back. Start reading
- * at {@link io.rhizome.node.request.serving.tensors.InferenceCodec}.
- */
-@NullMarked
-package io.rhizome.node.request.serving.tensors;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Tests of metrics, traces and logging. */
-@NullMarked
-package io.rhizome.node.request.telemetry;
-
-import org.jspecify.annotations.NullMarked;

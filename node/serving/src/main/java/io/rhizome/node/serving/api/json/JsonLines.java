@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving.api.json;
+
+import com.google.common.primitives.Bytes;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.text.TextReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Splits streamed text into lines of UTF-8, buffering at most one line. Not thread-safe.
+ *
+ * @param <E> an additional exception that the consumer may throw
+ */
+public final class JsonLines<E extends Exception> implements AutoCloseable {
+  private static final int FIRST_BYTES = 4 << 10;
+
+  /** A buffer up to this size is reused for the next line. */
+  private static final int KEPT_BYTES = 64 << 10;
+
+  /** The reader decodes at most this much at once. */
+  private static final int BLOCK_CHARACTERS = 8 << 10;
+
+  /** These hold a byte order mark and a character, so a read does not meet the end of the part. */
+  private static final int MIN_READ_BYTES = 7;
+
+  private static final byte[] NOTHING = {};
+
+  private final LineConsumer<E> line;
+  private final SizeLimit limit;
+  private final InFlightBytes.Hold hold;
+
+  private final Received received = new Received();
+  private final TextReader text = new TextReader(received);
+  private final char[] block = new char[BLOCK_CHARACTERS];
+  private byte previous;
+  private byte[] bytes = NOTHING;
+  private int length;
+  private int number = 1;
+
+  /**
+   * A consumer of non-blank lines.
+   *
+   * @param <E> an additional exception that it may throw
+   */
+  public interface LineConsumer<E extends Exception> {
+    /** Consumes a line. Line numbers start at 1. */
+    void accept(int number, byte[] line) throws MalformedException, RefusedException, E;
+  }
+
+  /** The bytes that have arrived, and are not yet decoded. */
+  private static final class Received extends ByteArrayInputStream {
+    Received() {
+      super(NOTHING);
+    }
+
+    void add(byte[] part) {
+      buf = Bytes.concat(readAllBytes(), part);
+      pos = 0;
+      count = buf.length;
+    }
+
+    int remaining() {
+      return count - pos;
+    }
+
+    /** Keeps the reader from reading ahead, so that it passes on all that it has taken. */
+    @Override
+    public synchronized int available() {
+      return 0;
+    }
+  }
+
+  /** Creates a splitter for lines up to {@code limit}; {@code hold} accounts for the memory. */
+  public JsonLines(LineConsumer<E> line, SizeLimit limit, InFlightBytes.Hold hold) {
+    this.line = line;
+    this.limit = limit;
+    this.hold = hold;
+  }
+
+  /** Consumes the next part of the text. */
+  public void feed(byte[] part) throws MalformedException, RefusedException, E {
+    received.add(part);
+    while (received.remaining() >= MIN_READ_BYTES) {
+      decodeBlock();
+    }
+  }
+
+  /** Returns false at the end of the text. */
+  private boolean decodeBlock() throws MalformedException, RefusedException, E {
+    int count;
+    try {
+      count = text.read(block);
+    } catch (IOException e) {
+      throw new MalformedException("line %d %s".formatted(text.line(), e.getMessage()), e);
+    }
+    if (count > 0) {
+      split(new String(block, 0, count).getBytes(StandardCharsets.UTF_8));
+    }
+    return count >= 0;
+  }
+
+  private void split(byte[] part) throws MalformedException, RefusedException, E {
+    int start = 0;
+    for (int i = 0; i < part.length; i++) {
+      if (part[i] == '\n' || part[i] == '\r') {
+        if (part[i] == '\r' || previous != '\r') {
+          keep(part, start, i);
+          endLine();
+        }
+        start = i + 1;
+      }
+      previous = part[i];
+    }
+    keep(part, start, part.length);
+  }
+
+  private void keep(byte[] part, int from, int to) throws RefusedException {
+    int more = to - from;
+    if (more > limit.bytes() - length) {
+      throw RefusedException.tooLarge(
+          "line %d has more than %d bytes (%s)".formatted(number, limit.bytes(), limit.by()));
+    }
+    if (length + more > bytes.length) {
+      long doubled = Math.max(FIRST_BYTES, 2L * bytes.length);
+      resize((int) Math.max(length + more, Math.min(doubled, limit.bytes())));
+    }
+    System.arraycopy(part, from, bytes, length, more);
+    length += more;
+  }
+
+  /** Resizes the buffer. Both arrays count against the budget during the copy. */
+  private void resize(int size) throws RefusedException {
+    int before = bytes.length;
+    RefusedException.reserveOrThrow(hold, size);
+    bytes = Arrays.copyOf(bytes, size);
+    hold.shrink(before);
+  }
+
+  /** Ends the text. The last line needs no terminator. */
+  public void end() throws MalformedException, RefusedException, E {
+    boolean more = true;
+    while (more) {
+      more = decodeBlock();
+    }
+    endLine();
+  }
+
+  private void endLine() throws MalformedException, RefusedException, E {
+    byte[] whole;
+    if (bytes.length > KEPT_BYTES) {
+      resize(length);
+      whole = bytes;
+      bytes = NOTHING;
+    } else {
+      whole = Arrays.copyOf(bytes, length);
+    }
+    length = 0;
+    try {
+      if (!blank(whole)) {
+        line.accept(number, whole);
+      }
+    } finally {
+      if (bytes.length == 0) {
+        hold.shrink(whole.length);
+      }
+    }
+    hold.awaitClient(0);
+    number++;
+  }
+
+  private boolean blank(byte[] line) {
+    for (byte b : line) {
+      if (b != ' ' && b != '\t') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Releases the buffer. */
+  @Override
+  public void close() {
+    bytes = NOTHING;
+    hold.close();
+  }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving.ingress;
+
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.models.names.ModelNames.Target;
+import io.rhizome.node.policy.access.Access;
+import io.rhizome.node.policy.access.Caller;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.serving.api.ServedModels;
+import io.rhizome.node.serving.api.json.AttachedModel;
+import io.rhizome.node.serving.api.openai.TaskRoute;
+import io.rhizome.node.serving.dispatch.Serving;
+import io.rhizome.node.serving.dispatch.reply.Reply;
+import io.rhizome.node.serving.dispatch.reply.StreamReply;
+import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.scheduler.Priority;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The only way in for inference requests of clients and jobs. A protocol receives a body into
+ * counted memory and writes the answer in its own format. {@link TensorIngress} and {@link
+ * StreamIngress} do everything between, in this order:
+ *
+ * <ol>
+ *   <li>The key is checked against the current policy. A port has done so before, and has called
+ *       {@link #shed}.
+ *   <li>The name is resolved, and the tenant's models and limits are checked.
+ *   <li>The body is parsed, off the event loops if it is large.
+ *   <li>The request gets its class and deadline, and joins a rollout's trial.
+ *   <li>It is converted if its model speaks another protocol, and goes to {@link Serving}.
+ *   <li>The tokens of its answer are charged.
+ * </ol>
+ *
+ * <p>A refusal goes to the reply like any other error. Thread-safe; does not block an event loop.
+ */
+public final class Ingress {
+  private final Dependencies parts;
+  private final OpenInferenceRequests openInference;
+  private final SampledReplies sampled = new SampledReplies();
+  private volatile Map<String, ? extends ComposedModel> composed = Map.of();
+
+  /**
+   * The dependencies of the ingress.
+   *
+   * @param defaultTimeoutNanos the time limit of a request for tensors that sets none
+   * @param idleTimeoutNanos the longest wait for an answer in the APIs for language models
+   * @param maxBytes the size limit of a converted request or response
+   */
+  public record Dependencies(
+      Access access,
+      Serving serving,
+      ServedModels served,
+      ParserThreads threads,
+      long defaultTimeoutNanos,
+      long idleTimeoutNanos,
+      int maxBytes) {
+    NodeRuntime runtime() {
+      return threads.loops().runtime();
+    }
+  }
+
+  public Ingress(Dependencies parts) {
+    this.parts = parts;
+    this.openInference = new OpenInferenceRequests(parts);
+    parts
+        .serving()
+        .shareWith(
+            (model, version) -> parts.served().manifestOf(new Target(model, version)),
+            parts.threads()::execute);
+  }
+
+  /** Shows the sampler the requests that it wants, from now on. */
+  public void sampleWith(TrafficSampler sampler) {
+    sampled.setSampler(sampler);
+  }
+
+  /** Sets the composed models by name. The map must not change afterwards. */
+  public void setComposedModels(Map<String, ? extends ComposedModel> byName) {
+    composed = byName;
+  }
+
+  /**
+   * Counts a client's request against the event loop on which it has arrived. A port calls this
+   * once for each request, after it has checked the key and before it parses the body.
+   *
+   * @param priority the header {@value RequestHints#CLASS}; a wrong one is refused later
+   * @return the rejection, or null if the node takes the request
+   */
+  public @Nullable ServingError shed(Caller caller, @Nullable String priority) {
+    Priority asked =
+        priority == null ? Priority.STANDARD : Priority.parse(priority).orElse(Priority.BATCH);
+    return parts
+        .serving()
+        .overload()
+        .shedEntering(parts.threads().loops().timers(), asked, caller.tenant());
+  }
+
+  /** Returns the rejection of a request for which its port has no room. */
+  public ServingError rejectAsOverloaded(String why) {
+    return parts.serving().overload().rejectEntering(new ServingError(ErrorCode.OVERLOADED, why));
+  }
+
+  /**
+   * Serves an encoded {@code ModelInferRequest}.
+   *
+   * @param timeoutNanos the time limit that the client set, or 0
+   * @param earlyParts receives generated text as it comes; null if the client takes one response
+   */
+  public Cancellable infer(
+      Sender sender,
+      byte[] message,
+      long timeoutNanos,
+      @Nullable ResponseParts earlyParts,
+      Reply reply) {
+    EncodedBody body =
+        new EncodedBody(message, timeoutNanos, parts.maxBytes(), parts.serving().inFlightBytes());
+    try {
+      body.reserve();
+    } catch (RefusedException e) {
+      reply.fail(e.error());
+      return () -> {};
+    }
+    return infer(sender, body, earlyParts, reply);
+  }
+
+  /** Serves a request of the Open Inference Protocol with one response, by any kind of model. */
+  public Cancellable infer(Sender sender, TensorBody body, Reply reply) {
+    return infer(sender, body, null, reply);
+  }
+
+  private Cancellable infer(
+      Sender sender, TensorBody body, @Nullable ResponseParts earlyParts, Reply reply) {
+    return new TensorIngress(
+            parts, openInference, sampled, composed, sender, body, earlyParts, reply)
+        .run();
+  }
+
+  /**
+   * Serves a request in an engine's protocol. An engine answers it, or a model of the mesh's own if
+   * its path is a {@link TaskRoute}.
+   */
+  public StreamHandle stream(Sender sender, StreamBody body, StreamReply reply) {
+    return new StreamIngress(parts, sampled, sender, body, reply).run();
+  }
+
+  /** Returns the name of the model that a name or an alias stands for. */
+  public String ownName(String name) {
+    return parts.served().names().current(name, 0).model();
+  }
+
+  /** Returns a model's metadata. An attached server is asked in the caller's name. */
+  public CompletableFuture<ModelMetadataResponse> metadata(
+      String name, String version, Caller caller) throws MalformedException {
+    Target target = parts.served().names().current(name, 0);
+    return parts.served().isOfOpenInferenceServer(target.model())
+        ? openInference.describe(target, caller).thenApply(AttachedModel::metadata)
+        : parts.served().metadata(name, version);
+  }
+}
