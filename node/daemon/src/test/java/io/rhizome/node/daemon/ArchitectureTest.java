@@ -65,7 +65,7 @@ class ArchitectureTest {
           .that()
           .resideInAnyPackage(
               "io.rhizome.node.serving.dispatch..",
-              "io.rhizome.node.mesh.transport..",
+              "io.rhizome.node.mesh.(transport|gossip|inbound|link|paths|relay)..",
               "io.rhizome.node.policy.access..",
               "io.rhizome.node.serving.api..",
               "io.rhizome.node.serving.ports..",
@@ -100,13 +100,13 @@ class ArchitectureTest {
   static final ArchRule keepsFeaturesOutOfTheMeshTransport =
       classes()
           .that()
-          .resideInAPackage("io.rhizome.node.mesh.transport..")
+          .resideInAPackage("io.rhizome.node.mesh.(transport|gossip|inbound|link|paths|relay)..")
           .should()
           .onlyDependOnClassesThat(
               resideOutsideOfPackage("io.rhizome.node..")
                   .or(
                       resideInAnyPackage(
-                          "io.rhizome.node.mesh.transport..",
+                          "io.rhizome.node.mesh.(transport|gossip|inbound|link|paths|relay)..",
                           "io.rhizome.node.mesh.identity",
                           "io.rhizome.node.base.memory",
                           "io.rhizome.node.base.outbound",
