@@ -4,7 +4,7 @@ package io.rhizome.storm.activities;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.mesh.v1.PairingPurpose;
-import io.rhizome.node.cli.pairing.CodeRedeemer;
+import io.rhizome.node.cli.local.pairing.CodeRedeemer;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Stage;

@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Says which version each name with several stands for. */
-final class CurrentVersions {
+public final class CurrentVersions {
   private CurrentVersions() {}
 
   /**
    * Returns the lines for one name after a change. The change stands even if the node is silent.
    */
-  static List<String> ask(NodeClient node, String name) {
+  public static List<String> ask(NodeClient node, String name) {
     try {
       return describe(
           node.admin().listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream()

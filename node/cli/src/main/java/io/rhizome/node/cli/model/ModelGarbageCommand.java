@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
       "Delete files that no model references from a node's model store.",
       "Models are deleted only with --old-versions; see also `rhizome model rm`."
     })
-final class ModelGarbageCommand implements Callable<Integer> {
+public final class ModelGarbageCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodesChoice target = new NodesChoice();
 

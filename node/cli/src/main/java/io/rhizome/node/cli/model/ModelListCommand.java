@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code rhizome model ls}: the models that one node knows of, and where they are. */
 @Command(name = "ls", description = "List the models in the mesh and the nodes that hold them.")
-final class ModelListCommand implements Callable<Integer> {
+public final class ModelListCommand implements Callable<Integer> {
   private static final int SHORT_DIGEST = 12;
 
   @Spec CommandSpec spec = CommandSpec.create();

@@ -20,14 +20,14 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param json whether each step is printed as a line of JSON
  */
-record ModelLoad(CommandSpec spec, LoadModelRequest request, boolean json) {
+public record ModelLoad(CommandSpec spec, LoadModelRequest request, boolean json) {
   private static final String FETCHING = "FETCHING";
 
   /** The manifest id in the last step for a model of Ollama, which has no versions. */
   private static final String NO_MANIFEST = "0".repeat(64);
 
   /** Returns the exit status. */
-  int runOn(NodesChoice target) throws Exception {
+  public int runOn(NodesChoice target) throws Exception {
     Identity key = target.node.operator.load();
     return target.onEach(
         spec.commandLine().getErr(), (client, prefix) -> load(client, key, prefix));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "load",
     description = "Load a model on nodes, which fetch missing files from their peers.")
-final class ModelLoadCommand implements Callable<Integer> {
+public final class ModelLoadCommand implements Callable<Integer> {
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodesChoice target = new NodesChoice();

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 
 /** {@code rhizome model rm}: deletes a model's files from a node. */
 @Command(name = "rm", description = "Delete a model's files from a node that does not serve it.")
-final class ModelRemoveCommand extends ModelVersionsCommand {
+public final class ModelRemoveCommand extends ModelVersionsCommand {
   private boolean pushedOnly;
 
   ModelRemoveCommand() {

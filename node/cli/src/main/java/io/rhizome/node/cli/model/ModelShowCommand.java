@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code rhizome model show}: prints a stored model's manifest and files. */
 @Command(name = "show", description = "Show a stored model's manifest, files and signer.")
-final class ModelShowCommand implements Callable<Integer> {
+public final class ModelShowCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();
 

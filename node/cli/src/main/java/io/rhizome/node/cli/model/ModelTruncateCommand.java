@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
       "Let stored models cut texts that are too long, unless a request forbids that.",
       "To take it back: rhizome policy rm Route/" + Truncation.ROUTE_PREFIX + "MODEL"
     })
-final class ModelTruncateCommand implements Callable<Integer> {
+public final class ModelTruncateCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 
 /** {@code rhizome model unload}: stops serving a model on a node. */
 @Command(name = "unload", description = "Stop serving a model on a node; its files stay.")
-final class ModelUnloadCommand extends ModelVersionsCommand {
+public final class ModelUnloadCommand extends ModelVersionsCommand {
   @Mixin VectorsOption vectors = new VectorsOption();
 
   ModelUnloadCommand() {

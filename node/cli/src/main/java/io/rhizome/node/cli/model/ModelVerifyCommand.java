@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "verify",
     description = "Compare a node's model files with their digests; repair them from its peers.")
-final class ModelVerifyCommand implements Callable<Integer> {
+public final class ModelVerifyCommand implements Callable<Integer> {
   private static final String DAMAGED = "DAMAGED";
 
   @Spec CommandSpec spec = CommandSpec.create();

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code rhizome model where}: lists a model's holders. Exits 1 if there are none. */
 @Command(name = "where", description = "List the nodes that serve or store a model.")
-final class ModelWhereCommand implements Callable<Integer> {
+public final class ModelWhereCommand implements Callable<Integer> {
   private static final int SHORT_DIGEST = 12;
 
   @Spec CommandSpec spec = CommandSpec.create();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands below {@code rhizome model}, and the readers of models on the user's disk. Downloads
- * through {@code hub}. Start reading at {@link io.rhizome.node.cli.model.ModelPublisher}.
+ * The commands that list, load, check and remove the models on nodes. {@code push} and {@code pull}
+ * lie in {@code local.publish}. Start reading at {@link
+ * io.rhizome.node.cli.model.ModelListCommand}.
  */
 @NullMarked
 package io.rhizome.node.cli.model;

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.local.simulation;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.resources.Kind;
+import io.rhizome.node.policy.resources.RouterSpec;
+import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.Router;
+import io.rhizome.scheduler.placement.SiteFacts;
+import io.rhizome.scheduler.routers.Routers;
+import io.rhizome.simulator.mesh.NodePolicy;
+import io.rhizome.simulator.mesh.SimulatedPolicy;
+import io.rhizome.text.InputException;
+import java.time.LocalTime;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.ToLongFunction;
+
+/** The policy of a simulated mesh. All nodes have it from their start, and it never changes. */
+final class FixedPolicy implements SimulatedPolicy {
+  private static final JsonMapper JSON = new JsonMapper();
+
+  private final PolicySnapshot snapshot;
+  private final SiteTerms terms;
+
+  FixedPolicy(PolicySnapshot snapshot) {
+    this.snapshot = snapshot;
+    this.terms = SiteTerms.of(snapshot);
+  }
+
+  @Override
+  public SiteFacts site(String name, LocalTime now, ToLongFunction<String> linkBytes) {
+    return terms.facts(name, now, linkBytes);
+  }
+
+  @Override
+  public Map<String, LinkState> avoidedLinks(
+      String site, LocalTime now, ToLongFunction<String> linkBytes) {
+    return terms.avoidedLinks(site, now, linkBytes);
+  }
+
+  @Override
+  public void check(Routers routers) {
+    for (Resource route : snapshot.list(Kind.ROUTE.text()).values()) {
+      try {
+        RouterSpec router = RouterSpec.of(JSON.readTree(route.body()));
+        if (!router.name().isEmpty()) {
+          Router unused = routers.create(router.name(), router.parameters());
+        }
+      } catch (JsonProcessingException | IllegalArgumentException e) {
+        throw new InputException(route.key() + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  @Override
+  public NodePolicy open(Routers routers, NodePolicy.Host host) {
+    return new DaemonRules(new ReadOnlyStore(snapshot), routers, host);
+  }
+
+  private record ReadOnlyStore(@Override PolicySnapshot snapshot) implements PolicyStore {
+    @Override
+    public CompletionStage<Long> propose(Proposal proposal) {
+      throw new UnsupportedOperationException("simulated policy does not change");
+    }
+
+    @Override
+    public PolicyImage image() {
+      return new PolicyImage(snapshot, List.of());
+    }
+
+    @Override
+    public Runnable watch(long after, PolicyWatcher watcher) {
+      watcher.onSnapshot(snapshot);
+      return () -> {};
+    }
+
+    @Override
+    public PolicyStatus status() {
+      throw new UnsupportedOperationException("simulated policy has no voters");
+    }
+
+    @Override
+    public void close() {}
+  }
+}
