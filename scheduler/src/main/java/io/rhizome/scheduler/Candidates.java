@@ -133,7 +133,7 @@ public final class Candidates {
   }
 
   private void find() {
-    if (eligibility.objectionHere() != null) {
+    if (eligibility.checkThisNode() != null) {
       return;
     }
     if (!request.isEntering() && restrictToServing(view.self())) {
@@ -215,7 +215,7 @@ public final class Candidates {
   /** True if policy allows one of these warm holders and that holder is not lost. */
   private boolean isWarm(Collection<List<NodeId>> loaded) {
     return viewsOf(loaded).stream()
-        .anyMatch(node -> rules.objectionToRun(node.place()) == null && !isLost(node));
+        .anyMatch(node -> rules.checkRun(node.place()) == null && !isLost(node));
   }
 
   private boolean isLost(NodeView node) {
@@ -410,12 +410,12 @@ public final class Candidates {
     List<Considered> considered = new ArrayList<>();
     List<NodeView> warm = viewsOf(wanted.values());
     List<NodeView> stored = viewsOf(cold.values());
-    String here = eligibility.objectionHere();
+    String here = eligibility.checkThisNode();
     if (here != null && Stream.of(warm, stored).flatMap(List::stream).noneMatch(this::isSelf)) {
       view.node(view.self()).ifPresent(node -> addConsidered(considered, node, here));
     }
     warm.forEach(node -> addConsidered(considered, node, objection(node)));
-    stored.forEach(node -> addConsidered(considered, node, objectionToLoad(node)));
+    stored.forEach(node -> addConsidered(considered, node, checkLoad(node)));
     List<NodeView> able = new ArrayList<>(warm);
     stored.stream().filter(this::mayLoad).forEach(able::add);
     return new RouteDecision(new Action.Refuse(reason(able)), considered, List.of());
@@ -430,16 +430,16 @@ public final class Candidates {
   }
 
   private void addConsidered(
-      List<Considered> considered, NodeView node, @Nullable String objection) {
+      List<Considered> considered, NodeView node, @Nullable String denialReason) {
     if (considered.size() < MAX_LISTED) {
-      String verdict = objection == null ? notAsked() : objection;
+      String verdict = denialReason == null ? notAsked() : denialReason;
       considered.add(new Considered(node.id(), node.estimate(request.bytes()), verdict));
     }
   }
 
   /** The reason for an eligible holder that was not chosen. */
   private String notAsked() {
-    if (eligibility.objectionHere() != null) {
+    if (eligibility.checkThisNode() != null) {
       return "not asked: the request may not pass through the current node";
     }
     return request.isEntering() ? "not chosen by the router" : "not asked: a peer chose this node";
@@ -449,7 +449,7 @@ public final class Candidates {
     if (holders.isEmpty()) {
       return Refusal.NO_HOLDER;
     }
-    if (eligibility.objectionHere() != null) {
+    if (eligibility.checkThisNode() != null) {
       return Refusal.FORBIDDEN;
     }
     if (request.path().hopLimit() < 1) {
@@ -465,7 +465,7 @@ public final class Candidates {
 
   /** Returns the reason why a holder is ineligible, or null if it is eligible. */
   public @Nullable String objection(NodeView node) {
-    return eligibility.objection(node);
+    return eligibility.denialReason(node);
   }
 
   /**
@@ -477,16 +477,16 @@ public final class Candidates {
   }
 
   /** Returns the reason why a cold holder does not load the model, or null if it does. */
-  @Nullable String objectionToLoad(NodeView node) {
+  @Nullable String checkLoad(NodeView node) {
     if (!mayLoad(node)) {
       return "cold: no Route lets it load on demand";
     }
     if (!needsLoad && isWarm(wanted.values())) {
       return "cold: others have it loaded";
     }
-    String objection = objection(node);
-    if (objection != null) {
-      return "cold: " + objection;
+    String denialReason = objection(node);
+    if (denialReason != null) {
+      return "cold: " + denialReason;
     }
     return needsLoad && nodes.contains(node.id()) ? null : "cold: another node would load it";
   }

@@ -80,7 +80,7 @@ final class Eligibility {
     }
     for (int i = 0; substitute == null && i < warm.size(); i++) {
       NodeView node = view.node(warm.get(i)).orElse(null);
-      if (node != null && objection(node) == null && !hasFullWindow(node)) {
+      if (node != null && denialReason(node) == null && !hasFullWindow(node)) {
         substitute = node.id();
       }
     }
@@ -91,7 +91,7 @@ final class Eligibility {
     return substitute != null
         && warm.stream()
             .flatMap(id -> view.node(id).stream())
-            .anyMatch(node -> SLOW_START.equals(objection(node)));
+            .anyMatch(node -> SLOW_START.equals(denialReason(node)));
   }
 
   private boolean hasFullWindow(NodeView node) {
@@ -106,26 +106,26 @@ final class Eligibility {
   /** True if the holder is still in the view and nothing excludes it. */
   boolean isEligible(NodeId id) {
     NodeView node = view.node(id).orElse(null);
-    return node != null && objection(node) == null;
+    return node != null && denialReason(node) == null;
   }
 
   /** Returns the policy rule that forbids the request to pass through this node, or null. */
-  @Nullable String objectionHere() {
+  @Nullable String checkThisNode() {
     if (unrestricted) {
       return null;
     }
-    return view.node(view.self()).map(here -> rules.objectionToPass(here.place())).orElse(null);
+    return view.node(view.self()).map(here -> rules.checkTransit(here.place())).orElse(null);
   }
 
   /** True if the location rules and latency bounds allow the node to run the request. */
   boolean isAllowed(NodeView node) {
-    return rules.objectionToRun(node.place()) == null
-        && rules.objectionToRelays(view, node.id()) == null
-        && rules.objectionToLatency(node.place(), node.estimate(request.bytes())) == null;
+    return rules.checkRun(node.place()) == null
+        && rules.checkRelays(view, node.id()) == null
+        && rules.checkLatency(node.place(), node.estimate(request.bytes())) == null;
   }
 
   /** Returns the reason why a holder is ineligible, or null if it is eligible. */
-  @Nullable String objection(NodeView node) {
+  @Nullable String denialReason(NodeView node) {
     Request.Path path = request.path();
     if (!firstAttempt && path.tried().contains(node.id())) {
       return "tried";
@@ -134,7 +134,7 @@ final class Eligibility {
       return "without the request's state or weights";
     }
     if (node.id().equals(view.self())) {
-      return objectionToRun(node);
+      return checkRun(node);
     }
     if (!firstAttempt && path.visited().contains(node.id())) {
       return "visited";
@@ -145,12 +145,12 @@ final class Eligibility {
     if (path.hopLimit() < 1) {
       return "beyond the hop limit";
     }
-    String forbidden = objectionToRun(node);
+    String forbidden = checkRun(node);
     if (forbidden != null) {
       return forbidden;
     }
     if (node.reachability() instanceof Reachability.Via via) {
-      String relay = objectionToForwarder(via.relay());
+      String relay = checkForwarder(via.relay());
       if (relay != null) {
         return relay;
       }
@@ -172,13 +172,13 @@ final class Eligibility {
         : null;
   }
 
-  private @Nullable String objectionToRun(NodeView node) {
+  private @Nullable String checkRun(NodeView node) {
     if (unrestricted) {
       return null;
     }
-    String forbidden = rules.objectionToRun(node.place());
+    String forbidden = rules.checkRun(node.place());
     if (forbidden == null) {
-      forbidden = rules.objectionToRelays(view, node.id());
+      forbidden = rules.checkRelays(view, node.id());
     }
     if (forbidden != null) {
       return forbidden;
@@ -196,8 +196,8 @@ final class Eligibility {
               Locale.ROOT, "objective energy: weight %.2f, others %.2f", weight, highestWeight);
     }
     Estimate estimate = node.estimate(request.bytes());
-    String slow = rules.objectionToLatency(node.place(), estimate);
-    if (slow != null && rules.objectionToLatency(node.place(), estimate.whenIdle()) == null) {
+    String slow = rules.checkLatency(node.place(), estimate);
+    if (slow != null && rules.checkLatency(node.place(), estimate.whenIdle()) == null) {
       noteFull(estimate.queueNanos());
     }
     return slow;
@@ -207,7 +207,7 @@ final class Eligibility {
    * Keeps a relay that forwards the request itself from making a loop or a longer path. A real
    * node's view names a relay only if that has left the mesh, since circuits count as direct.
    */
-  private @Nullable String objectionToForwarder(NodeId id) {
+  private @Nullable String checkForwarder(NodeId id) {
     Request.Path path = request.path();
     if (path.target() != null) {
       return "behind a second relay";
@@ -237,7 +237,7 @@ final class Eligibility {
     double lowest = Double.POSITIVE_INFINITY;
     for (NodeId id : nodes) {
       NodeView node = view.node(id).orElse(null);
-      if (node != null && objection(node) == null) {
+      if (node != null && denialReason(node) == null) {
         lowest = Math.min(lowest, property.applyAsDouble(node.place()));
       }
     }

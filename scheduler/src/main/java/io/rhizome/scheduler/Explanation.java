@@ -88,15 +88,16 @@ public record Explanation(
           boolean chosen = isHolder(decision.action(), node.id(), view.self());
           // A router may compare holders that load on demand with the warm ones.
           boolean compared = cold && !refused && verdicts.containsKey(node.id());
-          String objection = chosen || compared ? null : objection(candidates, node, version, cold);
+          String denialReason =
+              chosen || compared ? null : denialReason(candidates, node, version, cold);
           String verdict = verdicts.getOrDefault(node.id(), NOT_LOOKED_AT);
           Prefill prefill = prefills.getOrDefault(node.id(), Prefill.TYPICAL);
           return new Holder(
               node,
               version,
               node.estimate(request.bytes()).with(prefill, forecasts.get(node.id())),
-              objection == null ? verdict : objection,
-              objection != null,
+              denialReason == null ? verdict : denialReason,
+              denialReason != null,
               chosen,
               cold,
               prefill.cachedShare());
@@ -119,12 +120,12 @@ public record Explanation(
         : action instanceof Action.RunHere && self.equals(node);
   }
 
-  private static @Nullable String objection(
+  private static @Nullable String denialReason(
       Candidates candidates, NodeView node, long version, boolean cold) {
-    String objection = cold ? candidates.objectionToLoad(node) : candidates.objection(node);
-    return objection == null && !candidates.isEmpty() && version != candidates.version()
+    String denialReason = cold ? candidates.checkLoad(node) : candidates.objection(node);
+    return denialReason == null && !candidates.isEmpty() && version != candidates.version()
         ? "has version %d, not %d".formatted(version, candidates.version())
-        : objection;
+        : denialReason;
   }
 
   private interface Assessor {

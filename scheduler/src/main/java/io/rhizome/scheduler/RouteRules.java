@@ -197,7 +197,7 @@ public record RouteRules(
   }
 
   /** Returns the rule that forbids passing through a place, or null. */
-  public @Nullable String objectionToPass(Place place) {
+  public @Nullable String checkTransit(Place place) {
     if (!closed.isEmpty()) {
       return closed;
     }
@@ -210,47 +210,47 @@ public record RouteRules(
     if (place.securityLevel() < minSecurityLevel) {
       return "minSecurityLevel " + minSecurityLevel + " is above its " + place.securityLevel();
     }
-    return subject == null ? null : place.rights().objection(subject.tenant(), subject.model());
+    return subject == null ? null : place.rights().denialReason(subject.tenant(), subject.model());
   }
 
   /** Returns the rule that forbids passing through a node, or null. */
-  public @Nullable String objectionToPass(ClusterView view, NodeId node) {
-    return objectionToPass(view.node(node).map(NodeView::place).orElse(Place.UNKNOWN));
+  public @Nullable String checkTransit(ClusterView view, NodeId node) {
+    return checkTransit(view.node(node).map(NodeView::place).orElse(Place.UNKNOWN));
   }
 
   /**
    * Returns the rule that forbids every relay to a node, or null. Those are the one that its
    * reachability names, or else its {@linkplain ClusterView#relays relays}.
    */
-  public @Nullable String objectionToRelays(ClusterView view, NodeId node) {
+  public @Nullable String checkRelays(ClusterView view, NodeId node) {
     List<NodeId> relays =
         view.node(node).map(NodeView::reachability).orElse(null) instanceof Reachability.Via via
             ? List.of(via.relay())
             : view.relays(node, this);
-    String objection = null;
+    String denialReason = null;
     for (NodeId relay : relays) {
-      String forbidden = objectionToPass(view, relay);
+      String forbidden = checkTransit(view, relay);
       if (forbidden == null) {
         return null;
       }
-      objection = "behind the relay " + view.name(relay) + ": " + forbidden;
+      denialReason = "behind the relay " + view.name(relay) + ": " + forbidden;
     }
-    return objection;
+    return denialReason;
   }
 
   /** Returns the rule that forbids running at a place, or null. */
-  public @Nullable String objectionToRun(Place place) {
+  public @Nullable String checkRun(Place place) {
     if (!tiers.isEmpty() && !tiers.contains(place.tier())) {
       return "tiers " + tiers + " exclude tier '" + place.tier() + "'";
     }
-    return objectionToPass(place);
+    return checkTransit(place);
   }
 
   /**
    * Returns the latency bound that an estimate exceeds, or null. A node without a tier gets the
    * strictest bound.
    */
-  public @Nullable String objectionToLatency(Place place, Estimate estimate) {
+  public @Nullable String checkLatency(Place place, Estimate estimate) {
     if (latencyBounds.isEmpty()) {
       return null;
     }

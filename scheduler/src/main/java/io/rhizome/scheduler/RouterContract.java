@@ -14,33 +14,32 @@ final class RouterContract {
   /** Throws {@link IllegalStateException} if the action is not allowed for the request. */
   static void require(Router router, Action action, Request request, ClusterView view) {
     requirePath(router, action, request.path(), view.self());
-    String objection = objectionToPlaces(action, view.rules(request), view);
-    if (objection != null) {
+    String denialReason = checkPlaces(action, view.rules(request), view);
+    if (denialReason != null) {
       throw new IllegalStateException(
-          "router " + router.name() + " chose a node that policy forbids: " + objection);
+          "router " + router.name() + " chose a node that policy forbids: " + denialReason);
     }
   }
 
-  private static @Nullable String objectionToPlaces(
-      Action action, RouteRules rules, ClusterView view) {
+  private static @Nullable String checkPlaces(Action action, RouteRules rules, ClusterView view) {
     if (action instanceof Action.Refuse || rules.equals(RouteRules.NONE)) {
       return null;
     }
     NodeId holder = view.self();
     if (action instanceof Action.Forward forward) {
       holder = forward.holder();
-      String objection = rules.objectionToPass(view, forward.to());
-      if (objection != null) {
-        return objection;
+      String denialReason = rules.checkTransit(view, forward.to());
+      if (denialReason != null) {
+        return denialReason;
       }
     }
-    String objection =
-        rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
+    String denialReason =
+        rules.checkRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
     // A router that names a forwarder may name another than the view does. That is checked above.
     boolean hasForwarder = action instanceof Action.Forward forward && forward.target() != null;
-    return (objection != null || hasForwarder || view.relays(holder).isEmpty())
-        ? objection
-        : rules.objectionToRelays(view, holder);
+    return (denialReason != null || hasForwarder || view.relays(holder).isEmpty())
+        ? denialReason
+        : rules.checkRelays(view, holder);
   }
 
   private static void requirePath(Router router, Action action, Request.Path path, NodeId self) {

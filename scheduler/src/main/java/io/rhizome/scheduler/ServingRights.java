@@ -10,7 +10,7 @@ public interface ServingRights {
    *
    * @param tenant as in {@link RouteRules.Subject}
    */
-  @Nullable String objection(@Nullable String tenant, String model);
+  @Nullable String denialReason(@Nullable String tenant, String model);
 
   /** The rights that do not depend on a request. */
   enum Fixed implements ServingRights {
@@ -20,7 +20,7 @@ public interface ServingRights {
     UNKNOWN;
 
     @Override
-    public @Nullable String objection(@Nullable String tenant, String model) {
+    public @Nullable String denialReason(@Nullable String tenant, String model) {
       return this == ALL ? null : "its rights are unknown";
     }
   }

@@ -172,10 +172,10 @@ final class FailureDetector {
       relaySelector.onPing(from.id());
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
-    Message objection = table.correctionFor(from.id());
+    Message denialReason = table.correctionFor(from.id());
     Peer peer = table.get(from.id());
-    if (objection != null) {
-      answers.add(objection);
+    if (denialReason != null) {
+      answers.add(denialReason);
     } else if (peer == null) {
       antiEntropy.pulls(from.id()).forEach(answers::add);
     }
@@ -299,9 +299,9 @@ final class FailureDetector {
   private List<Message> ping(Peer target, long nonce) {
     List<Message> messages = new ArrayList<>();
     messages.add(new Message.Ping(nonce, target.id));
-    Message objection = table.correctionFor(target.id);
-    if (objection != null) {
-      messages.add(objection);
+    Message denialReason = table.correctionFor(target.id);
+    if (denialReason != null) {
+      messages.add(denialReason);
     }
     if (bridges.isCalled(target)) {
       messages.add(antiEntropy.checksum(target));

@@ -594,9 +594,9 @@ public final class Swim {
       long now, PacketSource from, SignedRecord record, PacketPacker answers, SwimOutput out) {
     Peer before = table.get(record.owner());
     boolean wasUnusable = before != null && !before.status.usable();
-    Message objection = table.onAlive(now, record, out);
-    if (objection != null) {
-      answers.add(objection);
+    Message denialReason = table.onAlive(now, record, out);
+    if (denialReason != null) {
+      answers.add(denialReason);
     } else if (wasUnusable && isUsable(record.owner()) && from.id().equals(record.owner())) {
       answers.add(antiEntropy.summary(before));
     }

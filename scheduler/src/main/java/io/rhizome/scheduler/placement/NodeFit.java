@@ -46,7 +46,7 @@ final class NodeFit {
   }
 
   boolean violatesRoute(NodeLedger node) {
-    return rule.routes().objectionToRun(node.node.place()) != null;
+    return rule.routes().checkRun(node.node.place()) != null;
   }
 
   /** The reason why a node cannot take a new copy; null if it can. */

@@ -35,7 +35,7 @@ public enum Obstacle {
 
   /** The reason why a node must hold no copy of a model with these Routes; null if it may. */
   public static @Nullable Obstacle toHold(RouteRules routes, Place place, boolean draining) {
-    if (routes.objectionToRun(place) != null) {
+    if (routes.checkRun(place) != null) {
       return ROUTE;
     }
     return draining ? DRAINING : null;

@@ -31,7 +31,7 @@ public record Quota(
   }
 
   boolean allowsPlace(NodeLedger node) {
-    return routes.objectionToRun(node.node.place()) == null;
+    return routes.checkRun(node.node.place()) == null;
   }
 
   boolean covers(NodeLedger node) {

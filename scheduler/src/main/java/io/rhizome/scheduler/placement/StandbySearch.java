@@ -79,7 +79,10 @@ final class StandbySearch {
     }
     Predicate<NodeLedger> forAll =
         node ->
-            node.node.place().rights().objection(RouteRules.Subject.EVERY_TENANT, subject.model())
+            node.node
+                    .place()
+                    .rights()
+                    .denialReason(RouteRules.Subject.EVERY_TENANT, subject.model())
                 == null;
     return kept.stream().anyMatch(forAll.and(node -> version.has(node, Replica.State::isServed)))
         ? forAll

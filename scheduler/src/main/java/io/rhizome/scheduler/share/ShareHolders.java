@@ -148,7 +148,7 @@ public final class ShareHolders {
             .anyMatch(
                 node ->
                     !node.id().equals(first.id())
-                        && rules.objectionToRun(node.place()) == null
+                        && rules.checkRun(node.place()) == null
                         && mayHelp(view, node));
   }
 

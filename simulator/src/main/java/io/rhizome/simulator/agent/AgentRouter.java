@@ -168,14 +168,14 @@ final class AgentRouter implements Router {
                 names.apply(view, view.self()),
                 chosen,
                 candidates.request().model(),
-                objection(candidates, chosen),
+                denialReason(candidates, chosen),
                 describeNodes(candidates).stream()
                     .limit(MAX_LISTED_NAMES)
                     .map(Agent.Candidate::name)
                     .collect(Collectors.joining(", "))));
   }
 
-  private String objection(Candidates candidates, String name) {
+  private String denialReason(Candidates candidates, String name) {
     return candidates.refuse().considered().stream()
         .filter(holder -> names.apply(candidates.view(), holder.node()).equals(name))
         .map(RouteDecision.Considered::verdict)

@@ -316,7 +316,7 @@ final class MeshRequest implements DispatchDriver.Port {
     @Override
     public boolean mayPass(NodeId relay) {
       ClusterView view = view();
-      return view.rules(request).objectionToPass(view, relay) == null;
+      return view.rules(request).checkTransit(view, relay) == null;
     }
 
     @Override

@@ -88,7 +88,7 @@ public record NodeRights(Vote vote, List<String> tenants, List<String> models) {
    *
    * @param tenant empty for a caller without one; null to check the model alone
    */
-  public @Nullable String objection(@Nullable String tenant, String model) {
+  public @Nullable String denialReason(@Nullable String tenant, String model) {
     if (!allowsModel(model)) {
       return "its rights exclude model '" + model + "'";
     }

@@ -82,9 +82,7 @@ final class ApiWiring {
     all.add(PublicService.of(inference::definition, InferenceService.PERMISSIONS));
     CommandRelay relay =
         new CommandRelay(
-            commands,
-            adminChannels,
-            model -> member -> policy.routing.objectionToRelay(model, member));
+            commands, adminChannels, model -> member -> policy.routing.checkRelay(model, member));
     all.add(PublicService.of(relay, CommandRelay.PERMISSIONS));
     ApiServer api =
         cluster.shutdown.add(

@@ -229,8 +229,7 @@ final class ServingWiring {
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()),
             cluster.runtime::nanos);
     Function<String, RelayRule> relayRules =
-        model ->
-            relay -> model.equals(Release.NAME) ? null : routing.objectionToRelay(model, relay);
+        model -> relay -> model.equals(Release.NAME) ? null : routing.checkRelay(model, relay);
     ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking, relayRules);
     Models models =
         cluster.shutdown.add(
@@ -252,7 +251,7 @@ final class ServingWiring {
         (peer, model) -> {
           MembershipView view = cluster.membership.get();
           RelayRule rule = relayRules.apply(model);
-          Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::objectionTo).isEmpty();
+          Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::check).isEmpty();
           Way way =
               cluster.channels.paths().ways().choose(cluster.runtime.nanos(), view, peer, mayRelay);
           return way == null ? List.of() : way.relays();

@@ -179,10 +179,10 @@ record SharedParts(
    */
   @Override
   public PeerCalls peersForSamples() {
-    return peers.restrictRelays(peer -> relay -> objectionToSamples(peer, relay));
+    return peers.restrictRelays(peer -> relay -> checkSamples(peer, relay));
   }
 
-  private @Nullable String objectionToSamples(NodeId peer, Member relay) {
+  private @Nullable String checkSamples(NodeId peer, Member relay) {
     Member member = membership.get().members().get(peer);
     boolean inSite =
         member != null && member.state().labels().getOrDefault("site", "").equals(traffic.site());

@@ -61,11 +61,11 @@ final class EngineRouter {
     List<Offer> allowed = new ArrayList<>();
     EngineFailure refusal = EngineFailure.noEngine(model);
     for (Offer offer : offers.of(model)) {
-      Optional<String> objection = objectionToSite(offer, requester);
-      if (objection.isEmpty()) {
+      Optional<String> denialReason = checkSite(offer, requester);
+      if (denialReason.isEmpty()) {
         allowed.add(offer);
       } else {
-        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, objection.get(), 0);
+        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, denialReason.get(), 0);
       }
     }
     if (allowed.isEmpty()) {
@@ -103,26 +103,22 @@ final class EngineRouter {
     return call;
   }
 
-  private Optional<String> objectionToSite(Offer offer, Requester requester) {
+  private Optional<String> checkSite(Offer offer, Requester requester) {
     ModelOrigin origin = offer.model().origin();
     if (origin.isRemote()) {
       return requester
-          .objectionToSite("")
+          .checkSite("")
           .map(rule -> rule + ", because the engine forwards this model to " + origin.remoteHost());
     }
     AttachedEngine engine = offer.engine();
     String site = engine.settings.site();
     if (!site.isEmpty()) {
-      return requester
-          .objectionToSite(site)
-          .map(rule -> "the engine's site '" + site + "': " + rule);
+      return requester.checkSite(site).map(rule -> "the engine's site '" + site + "': " + rule);
     }
     // The router has checked the location of this node.
     return hosts.isOnThisMachine(engine.settings.address())
         ? Optional.empty()
-        : requester
-            .objectionToSite("")
-            .map(rule -> rule + ", because " + EngineValidator.SITE_UNKNOWN);
+        : requester.checkSite("").map(rule -> rule + ", because " + EngineValidator.SITE_UNKNOWN);
   }
 
   private StreamHandle send(
@@ -164,12 +160,14 @@ final class EngineRouter {
     // The needs are an estimate, so they only set the order. The engine itself says what fits.
     List<Offer> ordered = new ArrayList<>(choice.ordered());
     ordered.sort(Comparator.comparing(offer -> offers.yields(offer.engine())));
-    ordered.sort(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()));
+    ordered.sort(Comparator.comparing(offer -> !needs.denialReason(offer.model()).isEmpty()));
     Offer first = ordered.get(0);
-    String objection =
-        offers.yields(first.engine()) ? AttachedEngines.GPU_BUSY : needs.objection(first.model());
-    if (!objection.isEmpty() && mayDecline) {
-      return EngineFailure.declined("the engine", model, objection).report(reply);
+    String denialReason =
+        offers.yields(first.engine())
+            ? AttachedEngines.GPU_BUSY
+            : needs.denialReason(first.model());
+    if (!denialReason.isEmpty() && mayDecline) {
+      return EngineFailure.declined("the engine", model, denialReason).report(reply);
     }
     EngineAttempts attempts =
         new EngineAttempts(

@@ -106,7 +106,7 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
   }
 
   /** The reason why a model cannot take such a request; empty if it can, as far as is known. */
-  String objection(EngineModel model) {
+  String denialReason(EngineModel model) {
     if (model.contextTokens() > 0 && tokens > model.contextTokens()) {
       return "its context has %d tokens, and the prompt about %d"
           .formatted(model.contextTokens(), tokens);

@@ -34,9 +34,9 @@ final class WeightsGate {
   private final EngineRequest request;
   private final EngineListener reply;
   private final BiFunction<List<Offer>, EngineListener, StreamHandle> send;
-  private String objection = "";
+  private String denialReason = "";
 
-  /** True if the objection holds only while another node can take the request. */
+  /** True if the denial holds only while another node can take the request. */
   private boolean declines;
 
   /** Creates the gate of a request. */
@@ -111,7 +111,7 @@ final class WeightsGate {
         || UnloadRequest.matches(request)) {
       return true;
     }
-    objection = problems.refusal(own, WeightsProblems.otherWeights(own, kept.get()));
+    denialReason = problems.refusal(own, WeightsProblems.otherWeights(own, kept.get()));
     return false;
   }
 
@@ -160,7 +160,7 @@ final class WeightsGate {
     boolean allowed = first ? weights.mayEmbedFirst(own) : !weights.isSpared(own);
     declines = allowed && first && !request.insists() && weights.leavesFirstToPeer(own);
     if (!allowed || declines) {
-      objection =
+      denialReason =
           problems.refusal(
               own,
               "embeddings of '%s' are left to the weights that had the name first".formatted(name));
@@ -178,11 +178,11 @@ final class WeightsGate {
     VectorFingerprint vectors = result.vectors();
     Optional<Weights> unheard = unheardVectors();
     if (unheard.isPresent()) {
-      objection = "this node has not heard yet which vectors '%s' keeps".formatted(name);
+      denialReason = "this node has not heard yet which vectors '%s' keeps".formatted(name);
       return vectors != null && Weights.of(vectors).equals(unheard.get());
     }
     if (vectors == null) {
-      objection =
+      denialReason =
           "the engine's vectors cannot be compared with those of '%s': %s"
               .formatted(name, result.failure());
       if (result.lasting()) {
@@ -201,7 +201,7 @@ final class WeightsGate {
             .map(kept -> kept.difference(vectors))
             .orElse("");
     if (!difference.isEmpty()) {
-      objection = problems.refusal(own, WeightsProblems.otherVectors(own, difference));
+      denialReason = problems.refusal(own, WeightsProblems.otherVectors(own, difference));
     }
     return difference.isEmpty();
   }
@@ -220,8 +220,8 @@ final class WeightsGate {
 
   private StreamHandle refuse() {
     return (declines
-            ? EngineFailure.declined("this node", name, objection)
-            : new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0))
+            ? EngineFailure.declined("this node", name, denialReason)
+            : new EngineFailure(EngineFailure.Kind.REFUSED, denialReason, 0))
         .report(reply);
   }
 

@@ -51,7 +51,7 @@ public record FakeRequester(
   }
 
   @Override
-  public Optional<String> objectionToSite(String site) {
+  public Optional<String> checkSite(String site) {
     return sites.isEmpty() || sites.contains(site) ? Optional.empty() : Optional.of("excluded");
   }
 }

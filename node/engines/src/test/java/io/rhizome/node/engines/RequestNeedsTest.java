@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class RequestNeedsTest {
   private static final EngineModel SMALL = new EngineModel("small", true, 100, false, false, 0);
 
-  private static String objection(String body) {
-    return RequestNeeds.of(body.getBytes(StandardCharsets.UTF_8)).objection(SMALL);
+  private static String denialReason(String body) {
+    return RequestNeeds.of(body.getBytes(StandardCharsets.UTF_8)).denialReason(SMALL);
   }
 
   private static String chat(String content) {
@@ -20,46 +20,49 @@ class RequestNeedsTest {
 
   @Test
   void letsAShortPromptPass() {
-    assertThat(objection(chat("\"hello\""))).isEmpty();
-    assertThat(objection("{\"model\":\"small\",\"tools\":[],\"prompt\":\"hello\"}")).isEmpty();
-    assertThat(objection("no JSON")).isEmpty();
+    assertThat(denialReason(chat("\"hello\""))).isEmpty();
+    assertThat(denialReason("{\"model\":\"small\",\"tools\":[],\"prompt\":\"hello\"}")).isEmpty();
+    assertThat(denialReason("no JSON")).isEmpty();
   }
 
   @Test
   void refusesAPromptThatCannotFit() {
     String text = "word ".repeat(200);
-    assertThat(objection(chat("\"" + text + "\"")))
+    assertThat(denialReason(chat("\"" + text + "\"")))
         .isEqualTo("its context has 100 tokens, and the prompt about 168");
-    assertThat(objection("{\"options\":{\"num_ctx\":4096},\"prompt\":\"" + text + "\"}")).isEmpty();
+    assertThat(denialReason("{\"options\":{\"num_ctx\":4096},\"prompt\":\"" + text + "\"}"))
+        .isEmpty();
   }
 
   @Test
   void countsCharactersWhateverTheirEncoding() {
     String text = "a\\n\\\"\\u00e9é語".repeat(200);
 
-    assertThat(objection("{\"prompt\":\"" + text + "\"}")).endsWith("the prompt about 200");
+    assertThat(denialReason("{\"prompt\":\"" + text + "\"}")).endsWith("the prompt about 200");
   }
 
   @Test
   void refusesImagesAndDoesNotCountTheirData() {
     String data = "data:image/png;base64," + "A".repeat(10_000);
     assertThat(
-            objection(chat("[{\"type\":\"image_url\",\"image_url\":{\"url\":\"" + data + "\"}}]")))
+            denialReason(
+                chat("[{\"type\":\"image_url\",\"image_url\":{\"url\":\"" + data + "\"}}]")))
         .isEqualTo("it takes no images");
-    assertThat(objection("{\"prompt\":\"what?\",\"images\":[\"" + "A".repeat(10_000) + "\"]}"))
+    assertThat(denialReason("{\"prompt\":\"what?\",\"images\":[\"" + "A".repeat(10_000) + "\"]}"))
         .isEqualTo("it takes no images");
-    assertThat(objection(chat("\"an image_url\""))).isEmpty();
+    assertThat(denialReason(chat("\"an image_url\""))).isEmpty();
   }
 
   @Test
   void refusesTools() {
-    assertThat(objection("{\"tools\":[{\"type\":\"function\"}]}")).isEqualTo("it cannot use tools");
+    assertThat(denialReason("{\"tools\":[{\"type\":\"function\"}]}"))
+        .isEqualTo("it cannot use tools");
   }
 
   @Test
   void findsImagesAndToolsOnlyWhereTheApisHaveThem() {
-    assertThat(objection("{\"messages\":[{\"images\":[]},{\"images\":null}]}")).isEmpty();
-    assertThat(objection("{\"format\":{\"images\":{\"type\":\"image\"},\"tools\":[\"saw\"]}}"))
+    assertThat(denialReason("{\"messages\":[{\"images\":[]},{\"images\":null}]}")).isEmpty();
+    assertThat(denialReason("{\"format\":{\"images\":{\"type\":\"image\"},\"tools\":[\"saw\"]}}"))
         .isEmpty();
   }
 
@@ -74,7 +77,8 @@ class RequestNeedsTest {
   @Test
   void measuresEachTextOfABatchByItself() {
     String text = "\"" + "word ".repeat(100) + "\"";
-    assertThat(objection("{\"input\":[" + text + "," + text + "," + text + "]}")).isEmpty();
-    assertThat(objection("{\"input\":[\"" + "word ".repeat(200) + "\"]}")).contains("100 tokens");
+    assertThat(denialReason("{\"input\":[" + text + "," + text + "," + text + "]}")).isEmpty();
+    assertThat(denialReason("{\"input\":[\"" + "word ".repeat(200) + "\"]}"))
+        .contains("100 tokens");
   }
 }

@@ -12,5 +12,5 @@ public interface Embedders {
   Optional<String> of(byte[] answer);
 
   /** Says why a job of the first embedder cannot take vectors of the other; empty if it can. */
-  Optional<String> objection(String first, String other);
+  Optional<String> denialReason(String first, String other);
 }

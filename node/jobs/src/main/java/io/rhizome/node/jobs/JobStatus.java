@@ -24,7 +24,7 @@ public record JobStatus(
     int reruns,
     List<String> waiting,
     Bill bill,
-    Outlook outlook,
+    JobForecast forecast,
     long expiresMillis) {
   /** The lifecycle state of a job. */
   public enum State {
@@ -48,14 +48,14 @@ public record JobStatus(
       int reruns,
       List<String> waiting,
       Bill bill,
-      Outlook outlook) {
-    this(job, state, done, failed, running, reruns, waiting, bill, outlook, 0);
+      JobForecast forecast) {
+    this(job, state, done, failed, running, reruns, waiting, bill, forecast, 0);
   }
 
   /** Creates the status of a job without a bill or an estimate. */
   public JobStatus(
       Job job, State state, int done, int failed, int running, int reruns, List<String> waiting) {
-    this(job, state, done, failed, running, reruns, waiting, Bill.NONE, Outlook.NONE);
+    this(job, state, done, failed, running, reruns, waiting, Bill.NONE, JobForecast.NONE);
   }
 
   public JobStatus {
@@ -79,16 +79,18 @@ public record JobStatus(
     }
     State state =
         done == job.items() ? State.DONE : entry.cancelled() ? State.CANCELLED : State.RUNNING;
-    return new JobStatus(job, state, done, failed, running, reruns, List.of(), bill, Outlook.NONE);
+    return new JobStatus(
+        job, state, done, failed, running, reruns, List.of(), bill, JobForecast.NONE);
   }
 
   /** Returns a copy with this time of deletion. */
   public JobStatus withExpiry(long millis) {
-    return new JobStatus(job, state, done, failed, running, reruns, waiting, bill, outlook, millis);
+    return new JobStatus(
+        job, state, done, failed, running, reruns, waiting, bill, forecast, millis);
   }
 
   /** Returns a copy with these reasons and this estimate. */
-  public JobStatus explained(List<String> reasons, Outlook estimate) {
+  public JobStatus explained(List<String> reasons, JobForecast estimate) {
     return new JobStatus(job, state, done, failed, running, reruns, reasons, bill, estimate);
   }
 }

@@ -31,7 +31,7 @@ public final class JobVectors {
   }
 
   /** Says why an answer may not become a result of the job; empty if it may. */
-  public Optional<String> objectionTo(byte[] answer) throws JobException, IOException {
+  public Optional<String> checkResponse(byte[] answer) throws JobException, IOException {
     Optional<String> embedder = embedders.of(answer);
     if (embedder.isEmpty()) {
       return Optional.empty();
@@ -42,7 +42,7 @@ public final class JobVectors {
     if (first.isEmpty()) {
       first = Optional.of(store.keepEmbedder(job, ofEarlierResult().orElse(embedder.get())));
     }
-    return embedders.objection(first.get(), embedder.get());
+    return embedders.denialReason(first.get(), embedder.get());
   }
 
   /** Finds the embedder of results that a node of release 0.6 has stored without noting it. */

@@ -67,13 +67,13 @@ final class ExportRights {
       for (Manifest.File file : model.manifest().files()) {
         if (file.digest().equals(digest) && isTrusted(model)) {
           String name = model.manifest().name();
-          Optional<String> objection = peers.objection(asker, name);
-          if (objection.isEmpty()) {
+          Optional<String> denialReason = peers.denialReason(asker, name);
+          if (denialReason.isEmpty()) {
             return file;
           }
           refusal =
               "policy keeps '%s' from node %s: %s"
-                  .formatted(name, asker.shortName(), objection.get());
+                  .formatted(name, asker.shortName(), denialReason.get());
         }
       }
     }
@@ -87,7 +87,7 @@ final class ExportRights {
   List<Manifest.File> storedFilesFor(NodeId asker) throws ModelException {
     List<Manifest.File> files = new ArrayList<>();
     for (SignedManifest model : inventory.all()) {
-      if (peers.objection(asker, model.manifest().name()).isEmpty() && isTrusted(model)) {
+      if (peers.denialReason(asker, model.manifest().name()).isEmpty() && isTrusted(model)) {
         files.addAll(model.manifest().files());
       }
     }

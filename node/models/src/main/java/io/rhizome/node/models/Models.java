@@ -272,7 +272,7 @@ public final class Models implements ReadyModels, AutoCloseable {
       throw new ModelException(
           Code.FORBIDDEN,
           "this node may not hold the model: %s (%s); use another node, or widen them with `rhizome node rights`"
-              .formatted(own.objection(null, model), own.text()));
+              .formatted(own.denialReason(null, model), own.text()));
     }
   }
 

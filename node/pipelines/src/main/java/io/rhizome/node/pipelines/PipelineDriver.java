@@ -351,14 +351,14 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   /** A node of the pipeline's former site can give a first pin, but cannot replace one. */
   private void onPin(NodeId from, String name, CameraPin pin) {
     LocalPipeline pipeline = pipelines.get(name);
-    if (pipeline != null && sites.objectionToRights(pipeline.spec, from).isEmpty()) {
+    if (pipeline != null && sites.checkRights(pipeline.spec, from).isEmpty()) {
       pipeline.pin.onPin(pipeline.spec, pin, sites.mayHaveRun(pipeline.spec, from));
     }
   }
 
   private void onMoving(NodeId from, String name) {
     LocalPipeline pipeline = pipelines.get(name);
-    if (pipeline != null && sites.objectionToResults(pipeline.spec, from).isEmpty()) {
+    if (pipeline != null && sites.checkResultSender(pipeline.spec, from).isEmpty()) {
       pipeline.tellOwner(former -> former.onAnnouncement(node.runtime().nanos(), from));
     }
   }

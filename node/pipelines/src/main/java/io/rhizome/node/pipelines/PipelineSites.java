@@ -49,15 +49,15 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
    */
   boolean mayHaveRun(PipelineSpec spec, NodeId node) {
     return atSite(spec).anyMatch(member -> member.id().equals(node))
-        && objectionToRights(spec, node).isEmpty();
+        && checkRights(spec, node).isEmpty();
   }
 
   /**
    * Returns why a node may not hand over a pipeline's results. Any site may run a pipeline without
    * a source.
    */
-  Optional<String> objectionToResults(PipelineSpec spec, NodeId sender) {
-    return objectionToRights(spec, sender)
+  Optional<String> checkResultSender(PipelineSpec spec, NodeId sender) {
+    return checkRights(spec, sender)
         .or(
             () ->
                 spec.source() == null || mayHaveRun(spec, sender)
@@ -75,7 +75,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
                         PlacementNode.labels(
                             member.state().labels(), routing.place(member, member))))
             .map(Member::id)
-            .filter(node -> objectionToRights(spec, node).isEmpty())
+            .filter(node -> checkRights(spec, node).isEmpty())
             .toList());
   }
 
@@ -83,9 +83,9 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
    * Returns why a node's rights keep a pipeline from it. They must include the tenant and each
    * step's model.
    */
-  Optional<String> objectionToRights(PipelineSpec spec, NodeId node) {
+  Optional<String> checkRights(PipelineSpec spec, NodeId node) {
     return spec.models().stream()
-        .map(name -> routing.objectionToNode(node, spec.tenant(), names.current(name, 0).model()))
+        .map(name -> routing.checkNode(node, spec.tenant(), names.current(name, 0).model()))
         .filter(Objects::nonNull)
         .findFirst();
   }
@@ -94,7 +94,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   List<NodeId> possibleOwners(PipelineSpec spec) {
     return usableAtSite(spec)
         .map(Member::id)
-        .filter(node -> objectionToRights(spec, node).isEmpty())
+        .filter(node -> checkRights(spec, node).isEmpty())
         .toList();
   }
 
@@ -116,7 +116,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   }
 
   /** Returns why policy keeps a pipeline's data from a node. A step may call another pipeline. */
-  Optional<String> objectionToData(
+  Optional<String> checkDataLocation(
       PipelineSpec spec, Map<String, LocalPipeline> pipelines, NodeId node) {
     Set<String> used = new TreeSet<>(spec.models());
     used.add(spec.name());
@@ -124,7 +124,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
         .map(model -> pipelines.get(names.current(model, 0).model()))
         .filter(Objects::nonNull)
         .forEach(called -> used.addAll(called.spec.models()));
-    return objectionToRights(spec, node).or(() -> objectionToShow(used, spec.tenant(), node));
+    return checkRights(spec, node).or(() -> checkViewer(used, spec.tenant(), node));
   }
 
   /**
@@ -132,11 +132,11 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
    *
    * @param used the names of the pipeline and of all models that see its inputs
    */
-  Optional<String> objectionToShow(Collection<String> used, String tenant, NodeId node) {
+  Optional<String> checkViewer(Collection<String> used, String tenant, NodeId node) {
     Member member = membership.get().member(node).orElse(null);
     Place place = member == null ? Place.UNKNOWN : routing.place(member, member);
     return used.stream()
-        .map(name -> rules(names.current(name, 0), tenant).closedFor("").objectionToPass(place))
+        .map(name -> rules(names.current(name, 0), tenant).closedFor("").checkTransit(place))
         .filter(Objects::nonNull)
         .findFirst();
   }
@@ -146,7 +146,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
    * read the input. A request carries one alias only, so a step that names an alias cannot carry
    * the pipeline's name too.
    */
-  Optional<String> objectionToRun(PipelineSpec spec, Sender.Step steps) {
+  Optional<String> checkRun(PipelineSpec spec, Sender.Step steps) {
     Optional<String> own = findLaxStep(spec, steps, new Target(spec.name(), 0, steps.pipeline()));
     return steps.calledAs().isEmpty() || steps.readBy().isEmpty()
         ? own

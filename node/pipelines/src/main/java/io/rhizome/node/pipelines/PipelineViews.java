@@ -234,12 +234,12 @@ final class PipelineViews {
 
   /** Throws unless policy allows a pipeline's data at a node. */
   void requireAllowedAt(PipelineSpec spec, NodeId node) {
-    Optional<String> objection = sites.objectionToData(spec, pipelines.get(), node);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = sites.checkDataLocation(spec, pipelines.get(), node);
+    if (denialReason.isPresent()) {
       throw Status.PERMISSION_DENIED
           .withDescription(
               "the data of pipeline '%s' may not come to this node: %s; ask a node of its site"
-                  .formatted(spec.name(), objection.get()))
+                  .formatted(spec.name(), denialReason.get()))
           .asRuntimeException();
     }
   }

@@ -154,7 +154,7 @@ final class QueueHandover {
   /** True if no owner can take a pipeline's messages: it has left this site, or runs on 0.6. */
   private boolean mustRunHere(PipelineSpec spec, List<NodeId> owners) {
     MembershipView view = node.membership().get();
-    return sites.objectionToRights(spec, node.id()).isEmpty()
+    return sites.checkRights(spec, node.id()).isEmpty()
         && (!sites.mayHaveRun(spec, node.id())
             || owners.stream()
                 .flatMap(owner -> view.member(owner).stream())
@@ -323,9 +323,9 @@ final class QueueHandover {
       throw refusal("it may not run the pipeline");
     }
     views.requireAllowedAt(pipeline.spec, node.id());
-    Optional<String> objection = sites.objectionToResults(pipeline.spec, sender);
-    if (objection.isPresent()) {
-      throw refusal("it takes no results from " + objection.get());
+    Optional<String> denialReason = sites.checkResultSender(pipeline.spec, sender);
+    if (denialReason.isPresent()) {
+      throw refusal("it takes no results from " + denialReason.get());
     }
     List<byte[]> records = results.getResultsList().stream().map(ByteString::toByteArray).toList();
     try {

@@ -124,9 +124,9 @@ final class RunFactory {
         MessageQueues.MAX_BYTES,
         () ->
             sites
-                .objectionToData(spec, pipelines.get(), node.id())
+                .checkDataLocation(spec, pipelines.get(), node.id())
                 .map(rule -> "policy keeps its data off this node's disk: " + rule)
-                .or(previousQueues::objection),
+                .or(previousQueues::denialReason),
         formerOwners::areAwaited,
         order,
         runtime()::nanos,
@@ -223,7 +223,7 @@ final class RunFactory {
             "",
             spec.name(),
             null);
-    String refusal = sites.objectionToRun(spec, sender).orElse(null);
+    String refusal = sites.checkRun(spec, sender).orElse(null);
     if (refusal != null) {
       return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));
     }
@@ -252,7 +252,7 @@ final class RunFactory {
     return new CalledPipeline(
         spec,
         calls,
-        steps -> sites.objectionToRun(spec, steps),
+        steps -> sites.checkRun(spec, steps),
         result -> stats.onResult(result, node.runtime().nanos()));
   }
 

@@ -90,7 +90,7 @@ final class PipelineSitesTest {
       assertThat(sites.candidates(spec()).contains(ship)).isEqualTo(model.equals("m"));
       assertThat(sites.mayClaim(spec(), ship)).isEqualTo(model.equals("m"));
       assertThat(sites.mayHaveRun(spec(), ship)).isEqualTo(model.equals("m"));
-      assertThat(sites.objectionToResults(spec(), ship).isEmpty()).isEqualTo(model.equals("m"));
+      assertThat(sites.checkResultSender(spec(), ship).isEmpty()).isEqualTo(model.equals("m"));
     }
   }
 
@@ -102,7 +102,7 @@ final class PipelineSitesTest {
 
   @Test
   void aNodeOfAnotherSiteHandsOverNoResults() throws IOException {
-    assertThat(sites.objectionToResults(spec(), add("b", Member.Status.ALIVE)))
+    assertThat(sites.checkResultSender(spec(), add("b", Member.Status.ALIVE)))
         .contains("outside the pipeline's site");
   }
 }

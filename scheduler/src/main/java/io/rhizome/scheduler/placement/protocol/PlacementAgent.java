@@ -262,7 +262,7 @@ public final class PlacementAgent {
             .filter(
                 self -> {
                   Place place = view.place(self);
-                  return rule.routes().objectionToRun(place) == null
+                  return rule.routes().checkRun(place) == null
                       && rule.nodes().test(PlacementNode.labels(self.state().labels(), place));
                 })
             .isPresent();

@@ -30,7 +30,7 @@ final class RoutingInvariants implements RequestObserver {
   @Override
   public void onPayload(int node, Request request, ClientRequest call) {
     RouteRules rules = knowledge.rules(request);
-    if (rules.objectionToPass(knowledge.place(node)) != null) {
+    if (rules.checkTransit(knowledge.place(node)) != null) {
       forbidden++;
     }
     NodeId here = RoutingMesh.id(node);
@@ -42,7 +42,7 @@ final class RoutingInvariants implements RequestObserver {
 
   @Override
   public void onRun(int node, Request request, ClientRequest call) {
-    if (knowledge.rules(request).objectionToRun(knowledge.place(node)) != null) {
+    if (knowledge.rules(request).checkRun(knowledge.place(node)) != null) {
       forbidden++;
     }
   }

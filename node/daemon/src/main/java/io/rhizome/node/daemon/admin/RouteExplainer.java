@@ -92,14 +92,14 @@ public final class RouteExplainer {
       throw new MalformedException(
           "the body has no prompt; give a JSON object with 'messages', 'prompt' or 'input'");
     }
-    Optional<String> objection = PlainRequest.objection(asked.getBody().toByteArray());
+    Optional<String> denialReason = PlainRequest.denialReason(asked.getBody().toByteArray());
     return serving
         .explain(request, prompt, loops.timers())
-        .thenApply(explanation -> response(request, explanation, objection));
+        .thenApply(explanation -> response(request, explanation, denialReason));
   }
 
   private ExplainResponse response(
-      Request request, Explanation explanation, Optional<String> objection) {
+      Request request, Explanation explanation, Optional<String> denialReason) {
     ExplainResponse.Builder response =
         ExplainResponse.newBuilder()
             .setNodeId(self.toString())
@@ -121,7 +121,7 @@ public final class RouteExplainer {
     if (!response.getChosen().isEmpty() && serving.isOfEngines(request.model())) {
       NodeId chosen = action instanceof Action.Forward forward ? forward.holder() : self;
       response.setContinuation(
-          "a stream that breaks off " + continuation(request, chosen, objection));
+          "a stream that breaks off " + continuation(request, chosen, denialReason));
     }
     if (request.work() > Cost.ROW_WORK) {
       serving.sharers(request).forEach(id -> response.addSharedBy(serving.view().nameOf(id)));
@@ -139,10 +139,10 @@ public final class RouteExplainer {
     return response.build();
   }
 
-  /** Says who would continue a stream. {@code objection} is what forbids it in the body. */
-  private String continuation(Request request, NodeId chosen, Optional<String> objection) {
-    if (!serving.mayContinue(request) || objection.isPresent()) {
-      return "ends with an error: " + objection.orElse("a Route turns continuing off");
+  /** Says who would continue a stream. {@code denialReason} is what forbids it in the body. */
+  private String continuation(Request request, NodeId chosen, Optional<String> denialReason) {
+    if (!serving.mayContinue(request) || denialReason.isPresent()) {
+      return "ends with an error: " + denialReason.orElse("a Route turns continuing off");
     }
     // The copies of a stored model advertise no weights, but those of one version are the same.
     Optional<Weights> weights = serving.weights(chosen, request.model());
@@ -168,7 +168,7 @@ public final class RouteExplainer {
     long age = node.loadAgeNanos();
     ClusterView view = serving.view(request);
     MeshChannels.PathText path =
-        paths.apply(node.id(), relay -> view.rules(request).objectionToPass(view, relay) == null);
+        paths.apply(node.id(), relay -> view.rules(request).checkTransit(view, relay) == null);
     return ExplainedHolder.newBuilder()
         .setNodeId(node.id().toString())
         .setName(serving.view().nameOf(node.id()))

@@ -40,7 +40,7 @@ final class TenantRoutes {
       Request request =
           target.entering(0).withClient(new Request.Client(caller.tenant(), caller.origin(), ""));
       RouteRules rules = node.routing().rules(request).closedFor("");
-      if (rules.objectionToPass(here) == null) {
+      if (rules.checkTransit(here) == null) {
         satisfiedHere.add(rules);
       }
       if (!node.routing().limits(request).repeatable()) {
@@ -66,7 +66,7 @@ final class TenantRoutes {
   /** Returns false if entering there would take requests out of a zone that they are in here. */
   boolean mayEnterAt(Member member) {
     Place there = place(member);
-    return satisfiedHere.stream().allMatch(rules -> rules.objectionToPass(there) == null);
+    return satisfiedHere.stream().allMatch(rules -> rules.checkTransit(there) == null);
   }
 
   List<String> unrepeatableModels() {

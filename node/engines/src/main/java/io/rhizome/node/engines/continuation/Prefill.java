@@ -73,9 +73,9 @@ final class Prefill {
     asked =
         TextApi.of(request.path())
             .orElseThrow(() -> new MalformedException("only chats and completions are continued"));
-    Optional<String> objection = PlainRequest.objection(request.body());
-    if (objection.isPresent()) {
-      throw new MalformedException(objection.get());
+    Optional<String> denialReason = PlainRequest.denialReason(request.body());
+    if (denialReason.isPresent()) {
+      throw new MalformedException(denialReason.get());
     }
     try {
       body = JSON.readValue(request.body(), ObjectNode.class);

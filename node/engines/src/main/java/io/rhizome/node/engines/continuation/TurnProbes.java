@@ -162,7 +162,7 @@ public final class TurnProbes {
     }
 
     @Override
-    public Optional<String> objectionToSite(String site) {
+    public Optional<String> checkSite(String site) {
       return Optional.empty();
     }
   }

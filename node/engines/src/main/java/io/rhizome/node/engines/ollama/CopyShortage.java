@@ -40,7 +40,7 @@ record CopyShortage(int missing, List<NodeId> before) {
               .filter(machine -> rule.obstacleToCount(machine.labels(), machine.place()) == null)
               .filter(machine -> quota.nodes().test(machine.labels()))
               .filter(machine -> !quota.perSite() || ownSite.contains(machine.site()))
-              .filter(machine -> quota.routes().objectionToRun(machine.place()) == null)
+              .filter(machine -> quota.routes().checkRun(machine.place()) == null)
               .toList();
       List<NodeId> candidates =
           covered.stream()

@@ -154,12 +154,12 @@ final class OllamaExports {
                     new ModelException(
                         ModelException.Code.NOT_FOUND,
                         "no Ollama on the node's own machine has " + Excerpt.of(model)));
-    Optional<String> objection = transfers.peers().objection(asker, model);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = transfers.peers().denialReason(asker, model);
+    if (denialReason.isPresent()) {
       throw new ModelException(
           ModelException.Code.FORBIDDEN,
           "policy keeps '%s' from node %s: %s"
-              .formatted(model, asker.shortName(), objection.get()));
+              .formatted(model, asker.shortName(), denialReason.get()));
     }
     return held;
   }

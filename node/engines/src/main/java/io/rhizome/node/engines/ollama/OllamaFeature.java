@@ -31,7 +31,7 @@ public final class OllamaFeature implements Feature, ClientRoutes {
         new OllamaPeers(
             node.peers(),
             node.channels().calls(Lane.BULK),
-            model -> relay -> node.routing().objectionToRelay(model, relay));
+            model -> relay -> node.routing().checkRelay(model, relay));
     arrivals = node.shutdown().add(new Arrivals(node.runtime(), node.models()::trackLoad));
     PeerCopies copies = new PeerCopies(node.membership(), peers, transfers, node.loops());
     models = new OllamaModels(ollamas, node.membership(), transfers.peers(), copies, arrivals);

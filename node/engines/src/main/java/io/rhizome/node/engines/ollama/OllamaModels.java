@@ -287,11 +287,11 @@ public final class OllamaModels {
                         ModelException.Code.LOCAL_FAULT,
                         "no Ollama runs on this node's machine, so '%s' has nowhere to go; start one, and see `rhizome engine ls`"
                             .formatted(model)));
-    Optional<String> objection = rules.objection(rules.self(), model);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = rules.denialReason(rules.self(), model);
+    if (denialReason.isPresent()) {
       throw new ModelException(
           ModelException.Code.FORBIDDEN,
-          "policy keeps '%s' from this node: %s".formatted(model, objection.get()));
+          "policy keeps '%s' from this node: %s".formatted(model, denialReason.get()));
     }
     return target;
   }
@@ -327,8 +327,8 @@ public final class OllamaModels {
 
   /** Only callers without a tenant, and the default tenant, may stop a model. */
   static boolean mayStop(NodeRights peer, String model) {
-    return peer.objection("", model) == null
-        || peer.objection(ApiKey.DEFAULT_TENANT, model) == null;
+    return peer.denialReason("", model) == null
+        || peer.denialReason(ApiKey.DEFAULT_TENANT, model) == null;
   }
 
   /** Deletes a model from this node's Ollamas, and returns their number. */

@@ -62,7 +62,7 @@ record AnswerEmbedders(
   }
 
   @Override
-  public Optional<String> objection(String first, String other) {
+  public Optional<String> denialReason(String first, String other) {
     boolean fits =
         vectorsOf(first)
             .flatMap(kept -> vectorsOf(other).map(kept::matches))

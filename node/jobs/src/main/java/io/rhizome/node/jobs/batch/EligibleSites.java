@@ -79,7 +79,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
    * Returns the policy rule that forbids this node to store a job's items, if any. The rules are
    * those for relaying a request for the model. Time windows are ignored, because items can wait.
    */
-  Optional<String> objection(JobSpec spec) {
+  Optional<String> denialReason(JobSpec spec) {
     ClusterView now = view.get();
     return target(spec)
         .map(found -> now.rules(request(spec, found)).closedFor(""))
@@ -88,7 +88,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
                 rules.encrypted() && !siteEncrypted.getAsBoolean()
                     ? Optional.of(
                         "residencyZones require an encrypted device on every node of the site, which all store its jobs")
-                    : now.node(now.self()).map(here -> rules.objectionToPass(here.place())));
+                    : now.node(now.self()).map(here -> rules.checkTransit(here.place())));
   }
 
   /** Returns the rule for the relays that a job's items and results may pass through. */
@@ -96,7 +96,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     return relay -> {
       ClusterView now = view.get();
       Target target = target(spec).orElseGet(() -> new Target(spec.model(), spec.version()));
-      return now.rules(request(spec, target)).closedFor("").objectionToPass(now, relay.id());
+      return now.rules(request(spec, target)).closedFor("").checkTransit(now, relay.id());
     };
   }
 
@@ -141,8 +141,8 @@ final class EligibleSites implements Function<Job, List<Offer>> {
 
   static boolean mayRun(ClusterView now, RouteRules rules, NodeView node) {
     return !(node.reachability() instanceof Reachability.None)
-        && rules.objectionToRun(node.place()) == null
-        && rules.objectionToRelays(now, node.id()) == null;
+        && rules.checkRun(node.place()) == null
+        && rules.checkRelays(now, node.id()) == null;
   }
 
   /**

@@ -72,7 +72,7 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public List<Offer> offers(Job job) {
     return offers.apply(job).stream()
-        .filter(offer -> rights.objectionToSite(offer.site(), job.spec()).isEmpty())
+        .filter(offer -> rights.checkSite(offer.site(), job.spec()).isEmpty())
         .toList();
   }
 
@@ -154,9 +154,9 @@ public final class GrpcOtherSites implements OtherSites {
 
   @Override
   public void handOver(String site, Job job, Items items) throws IOException {
-    Optional<String> objection = rights.objectionToSite(site, job.spec());
-    if (objection.isPresent()) {
-      throw new IOException(objection.get());
+    Optional<String> denialReason = rights.checkSite(site, job.spec());
+    if (denialReason.isPresent()) {
+      throw new IOException(denialReason.get());
     }
     HandOverPart first =
         HandOverPart.newBuilder()

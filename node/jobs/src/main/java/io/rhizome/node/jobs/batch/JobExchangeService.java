@@ -109,9 +109,9 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
   }
 
   private void requireRights(Job job) throws JobException {
-    Optional<String> objection = rights.objectionToNode(CallingPeer.KEY.get(), job.spec());
-    if (objection.isPresent()) {
-      throw new JobException(JobException.Code.FORBIDDEN, objection.get());
+    Optional<String> denialReason = rights.checkNode(CallingPeer.KEY.get(), job.spec());
+    if (denialReason.isPresent()) {
+      throw new JobException(JobException.Code.FORBIDDEN, denialReason.get());
     }
   }
 

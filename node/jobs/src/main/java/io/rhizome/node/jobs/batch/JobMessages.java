@@ -4,9 +4,9 @@ package io.rhizome.node.jobs.batch;
 import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobStatus;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.jobs.Usage;
 import io.rhizome.node.protocol.RawMessages;
@@ -35,7 +35,7 @@ public final class JobMessages {
     JobPlacement placement = job.spec().placement();
     Usage used = status.bill().total();
     boolean done = status.state() == JobStatus.State.DONE;
-    long endMillis = done ? used.endMillis() : status.outlook().rest().endMillis();
+    long endMillis = done ? used.endMillis() : status.forecast().rest().endMillis();
     long finishByMillis = placement.finishBy().map(Instant::toEpochMilli).orElse(0L);
     return JobInfo.newBuilder()
         .setId(job.id().name())
@@ -59,16 +59,16 @@ public final class JobMessages {
         .setFinishByMillis(finishByMillis)
         .addAllSites(sites(status))
         .setCost(used.cost())
-        .setEstimatedCost(used.cost() + status.outlook().rest().cost())
+        .setEstimatedCost(used.cost() + status.forecast().rest().cost())
         .setEndMillis(endMillis)
-        .setLate(done ? finishByMillis > 0 && endMillis > finishByMillis : status.outlook().late())
+        .setLate(done ? finishByMillis > 0 && endMillis > finishByMillis : status.forecast().late())
         .build();
   }
 
   /** Joins the choice and the bill, site by site. */
   private static List<JobSite> sites(JobStatus status) {
     Map<String, JobSite.Builder> sites = new LinkedHashMap<>();
-    for (Outlook.Choice choice : status.outlook().sites()) {
+    for (JobForecast.Choice choice : status.forecast().sites()) {
       sites.put(
           choice.site(),
           JobSite.newBuilder()
@@ -93,7 +93,7 @@ public final class JobMessages {
     return sites.values().stream().map(JobSite.Builder::build).toList();
   }
 
-  private static JobEstimate estimate(Outlook.Estimate of) {
+  private static JobEstimate estimate(JobForecast.Estimate of) {
     return JobEstimate.newBuilder()
         .setItems(of.items())
         .setCost(of.cost())

@@ -18,29 +18,30 @@ import java.util.function.UnaryOperator;
  */
 record JobRights(Supplier<Enrollments> enrollments, UnaryOperator<String> modelOf) {
   /** Returns why a node may neither send nor get the items and results of a job. */
-  Optional<String> objectionToNode(NodeId node, JobSpec spec) {
+  Optional<String> checkNode(NodeId node, JobSpec spec) {
     return Optional.ofNullable(enrollments.get().limited(node))
-        .flatMap(limited -> objection(limited, spec));
+        .flatMap(limited -> denialReason(limited, spec));
   }
 
   /** Returns why a site may not store a job. The empty name is no site, and has no nodes. */
-  Optional<String> objectionToSite(String site, JobSpec spec) {
+  Optional<String> checkSite(String site, JobSpec spec) {
     return enrollments.get().limited().stream()
         .filter(node -> site.equals(node.labels().get("site")))
-        .flatMap(node -> objection(node, spec).stream())
+        .flatMap(node -> denialReason(node, spec).stream())
         .findFirst()
-        .map(objection -> "all nodes of site " + site + " store its jobs, also " + objection);
+        .map(denialReason -> "all nodes of site " + site + " store its jobs, also " + denialReason);
   }
 
   /** Returns why this node, at its site, may neither store nor run a job. */
-  Optional<String> objectionHere(NodeId self, String site, JobSpec spec) {
-    return objectionToNode(self, spec)
-        .or(() -> objectionToSite(site, spec))
-        .map(objection -> objection + "; use another site, or see `rhizome node rights`");
+  Optional<String> checkThisNode(NodeId self, String site, JobSpec spec) {
+    return checkNode(self, spec)
+        .or(() -> checkSite(site, spec))
+        .map(denialReason -> denialReason + "; use another site, or see `rhizome node rights`");
   }
 
-  private Optional<String> objection(Roster.Entry node, JobSpec spec) {
-    return Optional.ofNullable(node.rights().objection(spec.tenant(), modelOf.apply(spec.model())))
-        .map(objection -> "node " + node.name() + ": " + objection);
+  private Optional<String> denialReason(Roster.Entry node, JobSpec spec) {
+    return Optional.ofNullable(
+            node.rights().denialReason(spec.tenant(), modelOf.apply(spec.model())))
+        .map(denialReason -> "node " + node.name() + ": " + denialReason);
   }
 }

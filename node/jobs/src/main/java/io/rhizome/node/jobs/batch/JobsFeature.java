@@ -87,7 +87,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
   private final JobRunner runner;
   private final JournalReconciler reconciler;
   private final Offloader offloader;
-  private final KeptJobs kept;
+  private final SiteBoundJobs kept;
   private final Supplier<Optional<Problem>> lateJobs;
   private final Supplier<Optional<Problem>> unwrittenSummary;
   private final BooleanSupplier survivesStepBack;
@@ -158,7 +158,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
     JobRights rights =
         new JobRights(node.enrolled()::current, model -> node.names().current(model, 0).model());
     Function<JobSpec, Optional<String>> beyondRights =
-        spec -> rights.objectionHere(node.id(), name, spec);
+        spec -> rights.checkThisNode(node.id(), name, spec);
     this.service =
         new SiteJobService(
             journal,
@@ -198,7 +198,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
             node, name, sites.accounts(), offers, rights, copies, samples, quoteService, items);
     JobContext context =
         new JobContext(self, site, journal, peers, clock, copying, market, embedders);
-    this.lateJobs = () -> LateJobs.problem(name, context.courses().late());
+    this.lateJobs = () -> LateJobs.problem(name, context.schedulers().late());
     this.unwrittenSummary =
         () ->
             site.summaryFault()
@@ -221,7 +221,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
             labels.getOrDefault("name", node.id().shortName()),
             node.runtime().wall(),
             new MainsPower(MainsPower.SUPPLIES, node.runtime()::nanos));
-    this.kept = new KeptJobs(offloader, market, copies);
+    this.kept = new SiteBoundJobs(offloader, market, copies);
     StartConditions withinRights = job -> beyondRights.apply(job.spec());
     this.runner =
         new JobRunner(context, market::run, withinRights.and(conditions).and(offloader).and(kept));
@@ -232,7 +232,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
             ? new SiteJobs(
                 context,
                 most,
-                spec -> beyondRights.apply(spec).or(() -> offers.objection(spec)),
+                spec -> beyondRights.apply(spec).or(() -> offers.denialReason(spec)),
                 this::waiting,
                 runner::wake)
             : new NoJobs();
@@ -275,7 +275,7 @@ public final class JobsFeature implements Feature, ClientRoutes {
   }
 
   /** Lets the constructor refer to the field before it is set. */
-  private KeptJobs kept() {
+  private SiteBoundJobs kept() {
     return kept;
   }
 

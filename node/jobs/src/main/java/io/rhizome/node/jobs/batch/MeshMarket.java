@@ -81,7 +81,7 @@ final class MeshMarket implements Market {
         new QuoteCache(
             (id, request) -> id.equals(node.id()) ? own.quote(request) : ask(id, request),
             node.runtime()::nanos);
-    this.quotes = new SiteQuotes(home, answers, samples, accounts::facts, copies::objection);
+    this.quotes = new SiteQuotes(home, answers, samples, accounts::facts, copies::denialReason);
     this.meter = new ItemMeter(node.membership(), this::survey, home);
     this.surveyedNanos = node.runtime().nanos();
   }
@@ -114,7 +114,7 @@ final class MeshMarket implements Market {
               node.membership().get().members().keySet(),
               request,
               node.names().current(spec.model(), 0).version(),
-              at -> rights.objectionToSite(at, spec));
+              at -> rights.checkSite(at, spec));
         });
   }
 

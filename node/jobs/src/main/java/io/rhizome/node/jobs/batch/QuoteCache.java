@@ -28,7 +28,7 @@ final class QuoteCache {
   /** An answer that no job has read for this long is not used again. */
   private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(45);
 
-  /** The nodes of a site that are asked in turn, until one has no objection. */
+  /** The nodes of a site that are asked in turn, until one accepts. */
   private static final int MAX_NODES_ASKED = 3;
 
   private final BiFunction<NodeId, GetQuoteRequest, CompletableFuture<GetQuoteResponse>> call;

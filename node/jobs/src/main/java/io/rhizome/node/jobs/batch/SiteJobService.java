@@ -98,9 +98,9 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   }
 
   private void requireRights(NodeId caller, JournalEntry entry) {
-    Optional<String> objection = rights.objectionToNode(caller, entry.job().spec());
-    if (objection.isPresent()) {
-      throw Status.PERMISSION_DENIED.withDescription(objection.get()).asRuntimeException();
+    Optional<String> denialReason = rights.checkNode(caller, entry.job().spec());
+    if (denialReason.isPresent()) {
+      throw Status.PERMISSION_DENIED.withDescription(denialReason.get()).asRuntimeException();
     }
   }
 

@@ -40,26 +40,26 @@ final class SiteQuotes {
   private final QuoteCache answers;
   private final RunSamples samples;
   private final Function<String, SiteFacts> facts;
-  private final Function<String, Optional<String>> placementObjection;
+  private final Function<String, Optional<String>> placementDenialReason;
   private final Map<List<Object>, Quote> lastQuotes = new LinkedHashMap<>();
 
   /**
    * Creates the source of quotes.
    *
    * @param facts gives the prices and limits of a site
-   * @param placementObjection gives the reason why a model follows no job, if there is one
+   * @param placementDenialReason gives the reason why a model follows no job, if there is one
    */
   SiteQuotes(
       String home,
       QuoteCache answers,
       RunSamples samples,
       Function<String, SiteFacts> facts,
-      Function<String, Optional<String>> placementObjection) {
+      Function<String, Optional<String>> placementDenialReason) {
     this.home = home;
     this.answers = answers;
     this.samples = samples;
     this.facts = facts;
-    this.placementObjection = placementObjection;
+    this.placementDenialReason = placementDenialReason;
   }
 
   /**
@@ -114,12 +114,12 @@ final class SiteQuotes {
 
     Optional<Quote> quote(String site) {
       SiteNodes nodes = survey.sites().get(site);
-      if (nodes == null || (nodes.allowed().isEmpty() && nodes.objection().isEmpty())) {
+      if (nodes == null || (nodes.allowed().isEmpty() && nodes.denialReason().isEmpty())) {
         return Optional.of(lost(site, "it cannot be reached"));
       }
-      Optional<String> objection = objection(site, nodes);
-      if (objection.isPresent()) {
-        return Optional.of(Quote.excluded(site, objection.get()));
+      Optional<String> denialReason = denialReason(site, nodes);
+      if (denialReason.isPresent()) {
+        return Optional.of(Quote.excluded(site, denialReason.get()));
       }
       if (!nodes.hasFiles() && profile.getEngine().isEmpty()) {
         return profileAwaited
@@ -140,9 +140,9 @@ final class SiteQuotes {
     }
 
     /** Returns what rules a site out without asking it. */
-    private Optional<String> objection(String site, SiteNodes nodes) {
-      if (!nodes.objection().isEmpty()) {
-        return Optional.of(nodes.objection());
+    private Optional<String> denialReason(String site, SiteNodes nodes) {
+      if (!nodes.denialReason().isEmpty()) {
+        return Optional.of(nodes.denialReason());
       }
       if (home.isEmpty() && !site.isEmpty()) {
         return Optional.of("a node without a site sends no parts");
@@ -157,7 +157,7 @@ final class SiteQuotes {
         return Optional.of("no node has the model");
       }
       return (survey.isCurrent()
-              ? placementObjection.apply(survey.key().model())
+              ? placementDenialReason.apply(survey.key().model())
               : Optional.of("only the current version follows a job"))
           .map(why -> "it lacks the model, and " + why);
     }

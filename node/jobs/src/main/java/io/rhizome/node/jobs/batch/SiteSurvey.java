@@ -34,14 +34,15 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
    * @param allowed those that may run the items and can be reached, the holders first
    * @param serving those of them that answer for the version without placement
    * @param hasFiles true if any node of the site has the version on disk
-   * @param objection why policy excludes the site; empty if it does not, or no node can be reached
+   * @param denialReason why policy excludes the site; empty if it does not, or no node can be
+   *     reached
    */
   record SiteNodes(
       Place place,
       List<NodeView> allowed,
       List<NodeView> serving,
       boolean hasFiles,
-      String objection) {}
+      String denialReason) {}
 
   /**
    * Surveys the given members. One without a site counts only if it is this node.
@@ -86,17 +87,17 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
                       allowed.stream().filter(node -> serving.contains(node.id())).toList(),
                       nodes.stream().anyMatch(node -> withFiles.contains(node.id())),
                       allowed.isEmpty()
-                          ? objection(view, rules, nodes.get(0))
+                          ? denialReason(view, rules, nodes.get(0))
                           : toStore.apply(site).orElse("")));
             });
     return new SiteSurvey(new VersionKey(request.model(), version), version == current, sites);
   }
 
-  private static String objection(ClusterView view, RouteRules rules, NodeView node) {
-    String toRun = rules.objectionToRun(node.place());
+  private static String denialReason(ClusterView view, RouteRules rules, NodeView node) {
+    String toRun = rules.checkRun(node.place());
     return toRun != null
         ? toRun
-        : Objects.requireNonNullElse(rules.objectionToRelays(view, node.id()), "");
+        : Objects.requireNonNullElse(rules.checkRelays(view, node.id()), "");
   }
 
   /** Names the workers for the version: the holders at the given site, or else all holders. */

@@ -192,7 +192,9 @@ final class ResultMigration {
             .map(line -> line.substring(EMBEDDER.length()))
             .findFirst();
     return embedder.isEmpty()
-        || embedders.objection(to.keepEmbedder(stored, embedder.get()), embedder.get()).isEmpty();
+        || embedders
+            .denialReason(to.keepEmbedder(stored, embedder.get()), embedder.get())
+            .isEmpty();
   }
 
   private static void skip(DataInputStream in) throws IOException {

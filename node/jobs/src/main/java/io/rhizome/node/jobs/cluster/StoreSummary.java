@@ -4,10 +4,10 @@ package io.rhizome.node.jobs.cluster;
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.store.Digest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -97,7 +97,7 @@ record StoreSummary(SortedSet<String> nodes, SortedMap<JobId, JobStatus> jobs, S
         in.readInt(),
         List.of(),
         Bill.decode(job, readText(in)),
-        Outlook.NONE);
+        JobForecast.NONE);
   }
 
   /** Writes a text that may exceed the 64 KiB of {@link DataOutputStream#writeUTF}. */

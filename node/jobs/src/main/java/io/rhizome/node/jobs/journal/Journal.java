@@ -71,7 +71,7 @@ public final class Journal {
   private final JobUploads uploads;
   private final Path incoming;
   private final Path aside;
-  private final JournalRoom room;
+  private final JournalQuota room;
   private final RunningTime runningTime;
   private final Consumer<String> warnings;
 
@@ -107,7 +107,7 @@ public final class Journal {
     this.aside = directory.resolve("aside");
     this.runningTime =
         new RunningTime(nanoTime, StateDirectory.open(directory, Seal.PLAIN, warnings));
-    this.room = new JournalRoom(maxBytes, reserve, List.of(uploads.directory(), incoming, aside));
+    this.room = new JournalQuota(maxBytes, reserve, List.of(uploads.directory(), incoming, aside));
     this.warnings = warnings;
   }
 
@@ -274,7 +274,7 @@ public final class Journal {
   }
 
   /** Returns the disk quota for jobs. */
-  public JournalRoom room() {
+  public JournalQuota room() {
     return room;
   }
 
@@ -334,7 +334,7 @@ public final class Journal {
     private final JournalEntry entry;
     private final Path source;
     private final FileChannel channel;
-    private final JournalRoom.IncrementalCheck growth = room.new IncrementalCheck();
+    private final JournalQuota.IncrementalCheck growth = room.new IncrementalCheck();
 
     private IncomingJob(JournalEntry entry, Path source, FileChannel channel) {
       this.entry = entry;

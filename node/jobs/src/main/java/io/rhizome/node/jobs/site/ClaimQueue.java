@@ -253,7 +253,7 @@ final class ClaimQueue {
     int share = Math.floorMod(own - job.id().text().hashCode(), nodes);
     List<SliceState> states = store.slices(job);
     boolean sampling =
-        Course.isPlanned(market, job.spec()) && !SampleSlices.isDone(open.items(), states);
+        JobScheduler.isPlanned(market, job.spec()) && !SampleSlices.isDone(open.items(), states);
     List<Integer> sample = sampling ? SampleSlices.open(open.items(), states) : List.of();
     FreeSlices free = new FreeSlices(open.entry(), nowNanos);
     sample.forEach(number -> free.addOwn(number, states.get(number)));

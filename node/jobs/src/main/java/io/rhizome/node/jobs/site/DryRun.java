@@ -4,10 +4,10 @@ package io.rhizome.node.jobs.site;
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.plan.Plan;
 import java.util.List;
 import java.util.Optional;
@@ -62,17 +62,17 @@ final class DryRun implements Jobs.Upload {
       Thread.currentThread().interrupt();
       throw new JobException(JobException.Code.UNAVAILABLE, "this node is shutting down", e);
     }
-    Course.Facts facts =
-        new Course.Facts(
+    JobScheduler.Facts facts =
+        new JobScheduler.Facts(
             context.clock().millis(),
             context.clock().nanos(),
-            Tally.ofNew(job, bytes),
+            ItemCounts.ofNew(job, bytes),
             Bill.NONE,
             quotes,
             booked.get(),
             false);
-    Outlook outlook = new Course(context.market(), job).decide(facts).outlook();
-    return new JobStatus(job, JobStatus.State.DRY_RUN, 0, 0, 0, 0, List.of(), Bill.NONE, outlook);
+    JobForecast forecast = new JobScheduler(context.market(), job).decide(facts).forecast();
+    return new JobStatus(job, JobStatus.State.DRY_RUN, 0, 0, 0, 0, List.of(), Bill.NONE, forecast);
   }
 
   private List<Market.Quote> awaitQuotes() throws JobException, InterruptedException {

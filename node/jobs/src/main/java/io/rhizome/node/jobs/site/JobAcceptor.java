@@ -13,7 +13,7 @@ import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.Jobs.Upload;
 import io.rhizome.node.jobs.journal.ItemsFile;
 import io.rhizome.node.jobs.journal.JournalEntry;
-import io.rhizome.node.jobs.journal.JournalRoom;
+import io.rhizome.node.jobs.journal.JournalQuota;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import java.io.IOException;
 import java.util.List;
@@ -180,7 +180,7 @@ final class JobAcceptor {
     private final JobSpec spec;
     private final ItemsFile items;
     private final FutureTask<Optional<Job>> elsewhere;
-    private final JournalRoom.IncrementalCheck growth =
+    private final JournalQuota.IncrementalCheck growth =
         context.journal().room().new IncrementalCheck();
     private int skip;
 

@@ -34,7 +34,7 @@ public record JobContext(
     Market market,
     Embedders embedders,
     Billing billing,
-    Courses courses) {
+    JobSchedulers schedulers) {
   private static final long PAUSE_MILLIS = 50;
 
   /** Creates a context that knows no jobs yet. */
@@ -58,7 +58,7 @@ public record JobContext(
         market,
         embedders,
         new Billing(market, clock, journal),
-        new Courses(market, clock));
+        new JobSchedulers(market, clock));
   }
 
   /** Opens the store and waits for it. Fails at once if it is unavailable for another reason. */

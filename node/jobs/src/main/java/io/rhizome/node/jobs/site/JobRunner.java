@@ -58,7 +58,7 @@ public final class JobRunner implements AutoCloseable {
   public JobRunner(JobContext context, ItemRunner items, StartConditions conditions) {
     this.context = context;
     this.items = items;
-    StartConditions room = job -> context.journal().room().objection();
+    StartConditions room = job -> context.journal().room().denialReason();
     this.claims =
         new ClaimQueue(
             context.self(), context.open(), room.and(conditions), context.market(), LEASE_NANOS);
@@ -145,7 +145,7 @@ public final class JobRunner implements AutoCloseable {
 
   private void postpone(Job job, String why) {
     claims.onLater(job.id(), why, System.nanoTime());
-    context.courses().onRefusal(job);
+    context.schedulers().onRefusal(job);
   }
 
   /** Drops the state of all other jobs. */

@@ -3,10 +3,10 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStatus.State;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.site.SiteJobs.Reasons;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,11 +21,11 @@ import java.util.function.Function;
  */
 final class JobStatusCache {
   private final Reasons reasons;
-  private final Function<Job, Outlook> outlooks;
+  private final Function<Job, JobForecast> outlooks;
   private final Map<JobStore.Entry, JobStatus> done = new HashMap<>();
   private long generation = -1;
 
-  JobStatusCache(Reasons reasons, Function<Job, Outlook> outlooks) {
+  JobStatusCache(Reasons reasons, Function<Job, JobForecast> outlooks) {
     this.outlooks = outlooks;
     this.reasons = reasons;
   }

@@ -3,12 +3,12 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobLoop;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobTimer;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.journal.Cancellations;
 import io.rhizome.node.jobs.journal.Journal;
@@ -73,7 +73,8 @@ public final class JournalReconciler implements AutoCloseable {
   private final JobTimer timer;
   private final JobLoop loop;
   private final AtomicBoolean timerPending = new AtomicBoolean();
-  private final JobStatusCache statuses = new JobStatusCache(job -> List.of(), job -> Outlook.NONE);
+  private final JobStatusCache statuses =
+      new JobStatusCache(job -> List.of(), job -> JobForecast.NONE);
 
   /** True if the last tick found the store closed. */
   private volatile boolean resting;

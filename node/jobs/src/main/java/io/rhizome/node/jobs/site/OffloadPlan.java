@@ -15,8 +15,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decides which sites run a job that no {@link Course} steers. Candidates are the sites that hold
- * the model and are best under the objective; for latency, all are equal. If this site is a
+ * Decides which sites run a job that has no {@link JobScheduler}. Candidates are the sites that
+ * hold the model and are best under the objective; for latency, all are equal. If this site is a
  * candidate, it keeps {@value #LOCAL_ITEMS_PER_NODE} items per node and shares only the excess.
  * Otherwise it offloads everything.
  *
@@ -77,7 +77,7 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     return new OffloadPlan(own > 0 ? Optional.empty() : Optional.of(why(good)), shares);
   }
 
-  /** Converts the items that a course gives other sites to slices. */
+  /** Converts the items that a scheduler gives other sites to slices. */
   static SortedMap<String, Integer> shares(Job job, Map<String, Integer> due, String home) {
     SortedMap<String, Integer> shares = new TreeMap<>();
     due.forEach(

@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends parts of jobs to other sites according to their {@link Orders} and fetches their results,
- * on its own thread. A partitioned site keeps running its part, and the results are fetched when
- * the link returns.
+ * Sends parts of jobs to other sites according to their {@link JobInstructions} and fetches their
+ * results, on its own thread. A partitioned site keeps running its part, and the results are
+ * fetched when the link returns.
  *
  * <p>Offloaded slices are claimed in the store like any other (see {@link Offload}). One node
  * manages each job; if two overlap, each result is still stored once. A part that the remote site
@@ -77,7 +77,8 @@ public final class Offloader implements StartConditions, AutoCloseable {
    *
    * @param claims the slices that this node has claimed since
    */
-  private record Seen(Job job, Orders orders, List<String> away, AtomicInteger claims) {}
+  private record Seen(
+      Job job, JobInstructions instructions, List<String> away, AtomicInteger claims) {}
 
   private record Shun(String why, long sinceNanos) {}
 
@@ -118,11 +119,11 @@ public final class Offloader implements StartConditions, AutoCloseable {
 
   @Override
   public Optional<String> whyNot(Job job) {
-    if (site.isEmpty() && Course.isPlanned(context.market(), job.spec())) {
+    if (site.isEmpty() && JobScheduler.isPlanned(context.market(), job.spec())) {
       loop.start();
     }
     Seen last = seen.get(job.id());
-    return orders(job).whyNot(last == null ? 0 : last.claims().get());
+    return instructions(job).whyNot(last == null ? 0 : last.claims().get());
   }
 
   @Override
@@ -133,29 +134,32 @@ public final class Offloader implements StartConditions, AutoCloseable {
     }
   }
 
-  private Orders orders(Job job) {
+  private JobInstructions instructions(Job job) {
     Seen last = seen.get(job.id());
     if (last != null) {
-      return last.orders();
+      return last.instructions();
     }
     // Plan now if necessary, or a small job would finish locally before its first check.
-    if (Course.steers(context.market(), job.spec())) {
-      return Orders.UNDECIDED;
+    if (JobScheduler.steers(context.market(), job.spec())) {
+      return JobInstructions.UNDECIDED;
     }
-    Orders orders = unsteered(job, sites.offers(job), 0, Set.of());
+    JobInstructions instructions = unsteered(job, sites.offers(job), 0, Set.of());
     // Until its first check, nothing would keep the items of a part within this site.
-    return orders.inSite() ? Orders.UNDECIDED : orders;
+    return instructions.inSite() ? JobInstructions.UNDECIDED : instructions;
   }
 
   /** Returns whether the items that this node starts must run within this site. Does not block. */
   public boolean keepsInSite(JobId job) {
     Seen last = seen.get(job);
-    return last != null && last.orders().inSite();
+    return last != null && last.instructions().inSite();
   }
 
   /** Returns the jobs whose items must run within this site now. Does not block. */
   public List<Job> keptInSite() {
-    return seen.values().stream().filter(last -> last.orders().inSite()).map(Seen::job).toList();
+    return seen.values().stream()
+        .filter(last -> last.instructions().inSite())
+        .map(Seen::job)
+        .toList();
   }
 
   /** Checks every open job once, the most urgent first. */
@@ -175,7 +179,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
     List<OpenJobs.Open> open = new ArrayList<>(context.open().list(store));
     open.sort(Comparator.comparing(OpenJobs.Open::job, Job.MOST_URGENT_FIRST));
     context
-        .courses()
+        .schedulers()
         .retain(
             open.stream()
                 .filter(each -> !each.entry().cancelled())
@@ -211,8 +215,8 @@ public final class Offloader implements StartConditions, AutoCloseable {
     return !alone
         || last == null
         || !last.away().isEmpty()
-        || !last.orders().equals(Orders.NONE)
-        || Course.isPlanned(context.market(), job.spec());
+        || !last.instructions().equals(JobInstructions.NONE)
+        || JobScheduler.isPlanned(context.market(), job.spec());
   }
 
   private void checkJob(JobStore store, OpenJobs.Open each, List<OtherSites.Offer> offers)
@@ -231,10 +235,11 @@ public final class Offloader implements StartConditions, AutoCloseable {
       }
     }
     boolean done = states.stream().allMatch(state -> state.phase() == SliceState.Phase.DONE);
-    Orders orders = cancelled || done ? Orders.NONE : orders(store, each, offers, states);
+    JobInstructions instructions =
+        cancelled || done ? JobInstructions.NONE : instructions(store, each, offers, states);
     SortedMap<Offload, String> waiting = new TreeMap<>();
     for (OffloadedPart part : parts) {
-      if (mine && orders.recalled().contains(part.to().site())) {
+      if (mine && instructions.recalled().contains(part.to().site())) {
         log.info(
             "jobs: {} items of job {} are taken back from site {}",
             part.items(),
@@ -251,48 +256,52 @@ public final class Offloader implements StartConditions, AutoCloseable {
     if (done) {
       context.open().onDone(each.entry());
     }
-    seen.put(job.id(), new Seen(job, orders, List.copyOf(waiting.values()), new AtomicInteger()));
+    seen.put(
+        job.id(), new Seen(job, instructions, List.copyOf(waiting.values()), new AtomicInteger()));
     if (mine) {
-      for (Map.Entry<String, Integer> share : orders.shares().entrySet()) {
+      for (Map.Entry<String, Integer> share : instructions.shares().entrySet()) {
         handOver(store, each.items(), states, share.getKey(), share.getValue());
       }
-      chargeModel(store, job, orders, states);
+      chargeModel(store, job, instructions, states);
     }
   }
 
-  private Orders orders(
+  private JobInstructions instructions(
       JobStore store, OpenJobs.Open each, List<OtherSites.Offer> offers, List<SliceState> states)
       throws JobException {
     Job job = each.job();
-    Tally tally = Tally.of(each.items(), states, site);
-    if (Course.isPlanned(context.market(), job.spec())) {
+    ItemCounts tally = ItemCounts.of(each.items(), states, site);
+    if (JobScheduler.isPlanned(context.market(), job.spec())) {
       Optional<List<Market.Quote>> quotes =
           context.market().quotes(job.spec()).map(this::withShunned);
       if (quotes.isPresent()) {
-        Course.Decision decision =
+        JobScheduler.Decision decision =
             context
-                .courses()
+                .schedulers()
                 .update(each.items(), tally, store.bills(List.of(job)).get(0), quotes.get());
         if (decision.steers()) {
-          return Orders.following(job, decision, tally, quotes.get(), site);
+          return JobInstructions.following(job, decision, tally, quotes.get(), site);
         }
-      } else if (Course.steers(context.market(), job.spec())) {
-        return Orders.UNDECIDED;
+      } else if (JobScheduler.steers(context.market(), job.spec())) {
+        return JobInstructions.UNDECIDED;
       }
     }
     return unsteered(job, offers, open(states), tally.parts().keySet());
   }
 
-  private Orders unsteered(Job job, List<OtherSites.Offer> offers, int open, Set<String> busy) {
+  private JobInstructions unsteered(
+      Job job, List<OtherSites.Offer> offers, int open, Set<String> busy) {
     JobSpec spec = job.spec();
     if (!spec.source().site().isEmpty()) {
       // The origin has chosen this site for its price.
       boolean chosen =
           spec.placement().objective() == JobPlacement.Objective.COST
               && context.market().hasPrices();
-      return chosen ? Orders.IN_SITE : Orders.NONE;
+      return chosen ? JobInstructions.IN_SITE : JobInstructions.NONE;
     }
-    return site.isEmpty() ? Orders.NONE : Orders.following(OffloadPlan.of(job, offers, open, busy));
+    return site.isEmpty()
+        ? JobInstructions.NONE
+        : JobInstructions.following(OffloadPlan.of(job, offers, open, busy));
   }
 
   private List<Market.Quote> withShunned(List<Market.Quote> quotes) {
@@ -310,9 +319,10 @@ public final class Offloader implements StartConditions, AutoCloseable {
   }
 
   /** Charges the transfer of the model to each site that has now been given items without it. */
-  private void chargeModel(JobStore store, Job job, Orders orders, List<SliceState> states)
+  private void chargeModel(
+      JobStore store, Job job, JobInstructions instructions, List<SliceState> states)
       throws JobException {
-    for (Market.Quote quote : orders.newSites()) {
+    for (Market.Quote quote : instructions.newSites()) {
       boolean given =
           quote.site().equals(site)
               || away(states).keySet().stream().anyMatch(to -> to.site().equals(quote.site()));
@@ -406,7 +416,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
       throws JobException {
     Job job = items.job();
     OffloadPlan.Run run =
-        most == 1 && Course.steers(context.market(), job.spec())
+        most == 1 && JobScheduler.steers(context.market(), job.spec())
             ? OffloadPlan.nextSample(items, states)
             : OffloadPlan.next(items, states, most);
     if (run.from() == run.end()) {

@@ -68,9 +68,9 @@ final class ResultWriter {
    */
   ItemResult toResult(JobStore store, Job job, JobVectors vectors, int item, byte[] answer)
       throws JobException, IOException {
-    Optional<String> objection = vectors.objectionTo(answer);
-    if (objection.isPresent()) {
-      return ItemResult.error(item, objection.get());
+    Optional<String> denialReason = vectors.checkResponse(answer);
+    if (denialReason.isPresent()) {
+      return ItemResult.error(item, denialReason.get());
     }
     if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
       return new ItemResult(item, ItemResult.Kind.ANSWER, answer);

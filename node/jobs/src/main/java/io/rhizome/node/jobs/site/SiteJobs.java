@@ -76,7 +76,7 @@ public final class SiteJobs implements Jobs {
   /** Checks whether policy lets this node store a job's items. */
   public interface Residency {
     /** Returns the violated rule, if any. */
-    Optional<String> objection(JobSpec spec);
+    Optional<String> denialReason(JobSpec spec);
   }
 
   /**
@@ -92,7 +92,7 @@ public final class SiteJobs implements Jobs {
     this.residency = residency;
     this.added = added;
     this.answers = context.answers();
-    this.statuses = new JobStatusCache(reasons, context.courses()::outlook);
+    this.statuses = new JobStatusCache(reasons, context.schedulers()::forecast);
     this.limits = limits;
     this.acceptor = new JobAcceptor(context, limits, statuses, added);
   }
@@ -126,7 +126,7 @@ public final class SiteJobs implements Jobs {
   public Upload dryRun(JobSpec spec) throws JobException {
     requireResidency(spec);
     Job probe = new Job(spec, 1, context.clock().millis());
-    return new DryRun(context, limits, spec, () -> context.courses().bookedBefore(probe));
+    return new DryRun(context, limits, spec, () -> context.schedulers().bookedBefore(probe));
   }
 
   @Override
@@ -140,12 +140,12 @@ public final class SiteJobs implements Jobs {
   }
 
   private void requireResidency(JobSpec spec) throws JobException {
-    Optional<String> objection = residency.objection(spec);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = residency.denialReason(spec);
+    if (denialReason.isPresent()) {
       throw new JobException(
           Code.FORBIDDEN,
           "policy does not let this node keep the items of job %s: %s; submit it at a node that may"
-              .formatted(spec.id(), objection.get()));
+              .formatted(spec.id(), denialReason.get()));
     }
   }
 

@@ -64,20 +64,20 @@ class AnswerEmbeddersTest {
   void aStoredModelFitsOnlyWithTheSameVectors() {
     String first = stored("m", 1);
 
-    assertThat(embedders.objection(first, stored("m", 2))).as("another precision").isEmpty();
-    assertThat(embedders.objection(first, stored("m", 3)).orElseThrow()).contains("m:1", "m:3");
-    assertThat(embedders.objection(first, stored("other", 1))).as("a moved alias").isPresent();
+    assertThat(embedders.denialReason(first, stored("m", 2))).as("another precision").isEmpty();
+    assertThat(embedders.denialReason(first, stored("m", 3)).orElseThrow()).contains("m:1", "m:3");
+    assertThat(embedders.denialReason(first, stored("other", 1))).as("a moved alias").isPresent();
     recorded.put("m:1", UP);
-    assertThat(embedders.objection(first, stored("m", 1))).as("removed and pushed").isPresent();
+    assertThat(embedders.denialReason(first, stored("m", 1))).as("removed and pushed").isPresent();
   }
 
   @Test
   void aVersionWithoutAFingerprintFitsOnlyItself() {
     String first = stored("m", 8);
 
-    assertThat(embedders.objection(first, stored("m", 9))).isPresent();
+    assertThat(embedders.denialReason(first, stored("m", 9))).isPresent();
     recorded.put("m:8", UP);
-    assertThat(embedders.objection(first, stored("m", 8))).isEmpty();
+    assertThat(embedders.denialReason(first, stored("m", 8))).isEmpty();
   }
 
   @Test
@@ -86,22 +86,22 @@ class AnswerEmbeddersTest {
     String first = stored("m", 1);
     recorded.put("m:1", ACROSS);
 
-    assertThat(embedders.objection(first, stored("m", 2))).as("another precision").isEmpty();
-    assertThat(embedders.objection(first, stored("m", 3))).isPresent();
+    assertThat(embedders.denialReason(first, stored("m", 2))).as("another precision").isEmpty();
+    assertThat(embedders.denialReason(first, stored("m", 3))).isPresent();
   }
 
   @Test
   void modelsThatTakeTensorsAreNotCompared() {
-    assertThat(embedders.objection(stored("tensors", 1), stored("tensors", 2))).isEmpty();
+    assertThat(embedders.denialReason(stored("tensors", 1), stored("tensors", 2))).isEmpty();
   }
 
   @Test
   void pooledEnginesFitButNotTheOneThatAnOperatorChoosesLater() {
     String first = engine("ollama:1", ACROSS);
 
-    assertThat(embedders.objection(first, engine("gguf:2", ACROSS))).isEmpty();
-    assertThat(embedders.objection(first, engine("ollama:3", UP))).isPresent();
-    assertThat(embedders.objection(first, engine("ollama:1", UP))).isPresent();
+    assertThat(embedders.denialReason(first, engine("gguf:2", ACROSS))).isEmpty();
+    assertThat(embedders.denialReason(first, engine("ollama:3", UP))).isPresent();
+    assertThat(embedders.denialReason(first, engine("ollama:1", UP))).isPresent();
   }
 
   @Test

@@ -64,24 +64,24 @@ class EligibleSitesTest {
     }
   }
 
-  private static Optional<String> objection(String zone, RouteRules rules) {
+  private static Optional<String> denialReason(String zone, RouteRules rules) {
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     return new EligibleSites(
             () -> new Alone(zone, rules), names, "south", "", () -> false, NodeRuntime.system())
-        .objection(SPEC);
+        .denialReason(SPEC);
   }
 
   @Test
   void storesNoJobThatNeedsEncryptionUnlessTheWholeSiteHasIt() {
     RouteRules rules = RouteRules.NONE.requiringEncryption(true);
-    assertThat(objection("eu", rules)).get().asString().contains("every node of the site");
+    assertThat(denialReason("eu", rules)).get().asString().contains("every node of the site");
   }
 
   @Test
   void doesNotStoreItemsOutsideTheirModelsResidencyZones() {
-    assertThat(objection("us", EUROPEAN)).contains("residencyZones [eu] exclude zone 'us'");
-    assertThat(objection("us", RouteRules.NONE)).isEmpty();
-    assertThat(objection("eu", EUROPEAN)).describedAs("they may run elsewhere").isEmpty();
+    assertThat(denialReason("us", EUROPEAN)).contains("residencyZones [eu] exclude zone 'us'");
+    assertThat(denialReason("us", RouteRules.NONE)).isEmpty();
+    assertThat(denialReason("eu", EUROPEAN)).describedAs("they may run elsewhere").isEmpty();
   }
 
   /** Holders of any model at their places; the first of them is this node. */
@@ -185,7 +185,7 @@ class EligibleSitesTest {
 
   @Test
   void aClosedTimeWindowDoesNotPreventStoringItems() {
-    assertThat(objection("eu", EUROPEAN.closedFor("not now"))).isEmpty();
-    assertThat(objection("us", EUROPEAN.closedFor("not now"))).isPresent();
+    assertThat(denialReason("eu", EUROPEAN.closedFor("not now"))).isEmpty();
+    assertThat(denialReason("us", EUROPEAN.closedFor("not now"))).isPresent();
   }
 }

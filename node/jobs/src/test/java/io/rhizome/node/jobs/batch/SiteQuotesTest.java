@@ -40,14 +40,14 @@ class SiteQuotesTest {
   private final Map<NodeId, CompletableFuture<GetQuoteResponse>> answers = new HashMap<>();
   private final Map<NodeId, GetQuoteRequest> asked = new HashMap<>();
   private long remainingBytes = Long.MAX_VALUE;
-  private Optional<String> placementObjection = Optional.empty();
+  private Optional<String> placementDenialReason = Optional.empty();
   private final SiteQuotes quotes =
       new SiteQuotes(
           "home",
           new QuoteCache(this::ask, () -> 0),
           new RunSamples(),
           site -> new SiteFacts(0, 0, Map.of("home", new SiteFacts.Link(3, remainingBytes, false))),
-          model -> placementObjection);
+          model -> placementDenialReason);
 
   private CompletableFuture<GetQuoteResponse> ask(NodeId node, GetQuoteRequest request) {
     asked.put(node, request);
@@ -96,7 +96,7 @@ class SiteQuotesTest {
 
     remainingBytes = 1_000;
     assertThat(cloud().reason()).contains("monthlyCapGb");
-    placementObjection = Optional.of("no Placement applies to it");
+    placementDenialReason = Optional.of("no Placement applies to it");
     assertThat(cloud().reason()).isEqualTo("it lacks the model, and no Placement applies to it");
     sites.put(
         "cloud", new SiteNodes(Place.UNKNOWN, List.of(), List.of(), false, "residencyZones [eu]"));

@@ -165,12 +165,12 @@ final class JournalTest {
   void uploadsInProgressCountAgainstTheSizeLimit() throws Exception {
     int room = 1 << 20;
     Journal small =
-        Journal.open(directory, JournalRoom.JOB_BYTES + room, System::nanoTime, warnings::add);
+        Journal.open(directory, JournalQuota.JOB_BYTES + room, System::nanoTime, warnings::add);
     byte[] item = new byte[100_000];
     assertThatThrownBy(
             () -> {
-              JournalRoom.IncrementalCheck one = small.room().new IncrementalCheck();
-              JournalRoom.IncrementalCheck two = small.room().new IncrementalCheck();
+              JournalQuota.IncrementalCheck one = small.room().new IncrementalCheck();
+              JournalQuota.IncrementalCheck two = small.room().new IncrementalCheck();
               try (ItemsFile first = small.uploads().open(ID, "lab");
                   ItemsFile second = small.uploads().open(ID, "acme")) {
                 while (true) {
@@ -271,7 +271,7 @@ final class JournalTest {
 
   @Test
   void enforcesTheSizeLimit() throws Exception {
-    long one = JournalRoom.JOB_BYTES + 9 * JournalRoom.ITEM_BYTES + 100;
+    long one = JournalQuota.JOB_BYTES + 9 * JournalQuota.ITEM_BYTES + 100;
     Journal small = Journal.open(directory, 2 * one, System::nanoTime, warnings::add);
     small.room().require(9, one);
     assertThatThrownBy(() -> small.room().require(9, one + 101))
@@ -287,7 +287,8 @@ final class JournalTest {
 
   @Test
   void anEmptyJobStillCountsAgainstTheSizeLimit() throws Exception {
-    Journal small = Journal.open(directory, JournalRoom.JOB_BYTES, System::nanoTime, warnings::add);
+    Journal small =
+        Journal.open(directory, JournalQuota.JOB_BYTES, System::nanoTime, warnings::add);
     assertThatThrownBy(() -> small.room().require(1, 0))
         .isInstanceOf(JobException.class)
         .hasMessageContaining("use fewer, larger jobs");

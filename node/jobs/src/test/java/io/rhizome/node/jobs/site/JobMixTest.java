@@ -201,7 +201,7 @@ final class JobMixTest {
     if (overQuota.contains(job)) {
       assertThat(store.change(claim.slice(), SliceChange.release(claim.state()))).isPresent();
       claims.onLater(job.id(), "over its quota", node.context.clock().nanos());
-      node.context.courses().onRefusal(job);
+      node.context.schedulers().onRefusal(job);
       claims.onEnd(claim.slice());
       return;
     }
@@ -251,7 +251,7 @@ final class JobMixTest {
     Job job = submit(model, 120, prompts(64, 500));
     runUntil(75);
 
-    assertThat(node.context.courses().late()).containsExactly(held.id());
+    assertThat(node.context.schedulers().late()).containsExactly(held.id());
     assertDoneBy(job, 60 + 32 + 1);
   }
 
@@ -259,12 +259,12 @@ final class JobMixTest {
   void aJobThatItsQuotaHoldsIsReportedLateBeforeItsTime() throws Exception {
     Job held = submit("m", 400, prompts(200, 500));
     runUntil(10);
-    assertThat(status(held).outlook().late()).isFalse();
+    assertThat(status(held).forecast().late()).isFalse();
     overQuota.add(held);
 
     runUntil(200);
 
-    assertThat(status(held).outlook().late()).isTrue();
+    assertThat(status(held).forecast().late()).isTrue();
     assertThat(claims.waiting(held)).containsExactly("over its quota");
   }
 
@@ -276,9 +276,9 @@ final class JobMixTest {
     Job beside = submit("other", 600, prompts(100, 1_000));
     runUntil(1);
 
-    assertThat(status(behind).outlook().rest().startMillis())
-        .isEqualTo(status(first).outlook().rest().endMillis());
-    assertThat(status(beside).outlook().rest().startMillis()).isEqualTo(TestNode.NOW);
+    assertThat(status(behind).forecast().rest().startMillis())
+        .isEqualTo(status(first).forecast().rest().endMillis());
+    assertThat(status(beside).forecast().rest().startMillis()).isEqualTo(TestNode.NOW);
   }
 
   static Stream<List<byte[]>> unequalJobs() {
@@ -292,7 +292,7 @@ final class JobMixTest {
     declareALowerPriceLater();
     Job job = submit("m", 360, items);
     runUntil(60);
-    double estimate = status(job).bill().total().cost() + status(job).outlook().rest().cost();
+    double estimate = status(job).bill().total().cost() + status(job).forecast().rest().cost();
 
     assertDoneBy(job, 360);
     assertThat(status(job).bill().total().cost()).isCloseTo(estimate, withinPercentage(20));
@@ -358,7 +358,7 @@ final class JobMixTest {
           idled.add(job);
           assertThat(waitsForAPrice(job)).as("%s in second %d", status, second).isTrue();
           assertThat(market.hasPrices && second <= CHEAP_FROM_SECOND).isTrue();
-          assertThat(status.outlook().late()).isFalse();
+          assertThat(status.forecast().late()).isFalse();
         }
       }
     }

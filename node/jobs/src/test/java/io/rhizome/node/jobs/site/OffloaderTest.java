@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.within;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
@@ -17,7 +18,6 @@ import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStatus.State;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Jobs;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.Usage;
@@ -245,7 +245,7 @@ final class OffloaderTest {
 
     offloader.once();
     assertThat(offloader.whyNot(status().job())).contains("its items go to site south");
-    assertThat(status().outlook().sites())
+    assertThat(status().forecast().sites())
         .extracting(choice -> choice.planned().items())
         .containsExactly(0, ITEMS);
     assertThat(part().spec().placement().finishBy()).isEmpty();
@@ -291,11 +291,11 @@ final class OffloaderTest {
     submit(cheapest(Optional.of(north.jobs.now().plusSeconds(1))));
 
     offloader.once();
-    assertThat(north.context.courses().late()).containsExactly(SPEC.id());
+    assertThat(north.context.schedulers().late()).containsExactly(SPEC.id());
 
     north.jobs.cancel(SPEC.id());
     offloader.once();
-    assertThat(north.context.courses().late()).isEmpty();
+    assertThat(north.context.schedulers().late()).isEmpty();
   }
 
   @Test
@@ -311,7 +311,7 @@ final class OffloaderTest {
 
     long end = north.jobs.now().toEpochMilli();
     for (JobId id : ids) {
-      Outlook.Estimate rest = north.jobs.status(id).outlook().rest();
+      JobForecast.Estimate rest = north.jobs.status(id).forecast().rest();
       assertThat(rest.startMillis()).isEqualTo(end);
       end = rest.endMillis();
     }
@@ -325,7 +325,7 @@ final class OffloaderTest {
         upload.add(new byte[6]);
       }
 
-      assertThat(upload.accept().outlook().sites())
+      assertThat(upload.accept().forecast().sites())
           .extracting(choice -> Math.round(choice.alone().cost()))
           .containsExactly(100L, 2L);
     }

@@ -502,7 +502,7 @@ final class SiteJobsTest {
   @Test
   void forbiddenItemsNeverReachTheDisk() throws Exception {
     TestNode node = node("n1", new MemoryJobStore("n1"), SiteJobsTest::echo);
-    node.objection = Optional.of("residencyZones [eu] exclude zone 'us'");
+    node.denialReason = Optional.of("residencyZones [eu] exclude zone 'us'");
     assertThatThrownBy(() -> submit(node, SPEC, 1))
         .isInstanceOf(JobException.class)
         .hasMessageContaining("residencyZones [eu] exclude zone 'us'; submit it at a node")

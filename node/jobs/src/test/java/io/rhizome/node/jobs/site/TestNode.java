@@ -56,7 +56,7 @@ public final class TestNode implements AutoCloseable {
         }
 
         @Override
-        public Optional<String> objection(String first, String other) {
+        public Optional<String> denialReason(String first, String other) {
           return other.startsWith(first) ? Optional.empty() : Optional.of("the job has " + first);
         }
       };
@@ -74,7 +74,7 @@ public final class TestNode implements AutoCloseable {
   volatile boolean open = true;
 
   /** The policy rule that forbids storing items here, if any. */
-  volatile Optional<String> objection = Optional.empty();
+  volatile Optional<String> denialReason = Optional.empty();
 
   /** The jobs of a closed store; empty while it is open. A use opens it at once. */
   volatile Optional<SortedMap<JobId, JobStatus>> closedJobs = Optional.empty();
@@ -107,7 +107,7 @@ public final class TestNode implements AutoCloseable {
         new SiteJobs(
             context,
             new SiteJobs.Limits(100_000, 500_000),
-            spec -> objection,
+            spec -> denialReason,
             runner::waiting,
             runner::wake);
     upkeep = new JournalReconciler(context, runner, (delay, task) -> timers.add(task));

@@ -5,11 +5,11 @@ import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -181,14 +181,15 @@ public final class FakeJobs implements Jobs {
 
       @Override
       public JobStatus accept() {
-        Outlook.Estimate all =
-            new Outlook.Estimate(items, 0.25 * items, SUBMITTED_MILLIS, SUBMITTED_MILLIS + 600_000);
-        Outlook.Estimate none = Outlook.Estimate.NONE;
-        Outlook outlook =
-            new Outlook(
+        JobForecast.Estimate all =
+            new JobForecast.Estimate(
+                items, 0.25 * items, SUBMITTED_MILLIS, SUBMITTED_MILLIS + 600_000);
+        JobForecast.Estimate none = JobForecast.Estimate.NONE;
+        JobForecast forecast =
+            new JobForecast(
                 List.of(
-                    new Outlook.Choice("home", "it is too small", false, none, none),
-                    new Outlook.Choice("cloud", "", true, all, all)),
+                    new JobForecast.Choice("home", "it is too small", false, none, none),
+                    new JobForecast.Choice("cloud", "", true, all, all)),
                 all,
                 spec.placement()
                     .finishBy()
@@ -203,7 +204,7 @@ public final class FakeJobs implements Jobs {
             0,
             List.of(),
             Bill.NONE,
-            outlook);
+            forecast);
       }
 
       @Override

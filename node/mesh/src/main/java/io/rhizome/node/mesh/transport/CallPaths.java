@@ -155,7 +155,7 @@ final class CallPaths implements FailoverCall.Paths {
             && (PeerPaths.seemsDown(member) || driver.table().isBlocked(peer)))) {
       return List.of();
     }
-    Predicate<NodeId> mayRelay = relay -> objectionTo(view, relay) == null;
+    Predicate<NodeId> mayRelay = relay -> checkRelay(view, relay) == null;
     PeerPath settled =
         tried.isEmpty()
                 && connection == null
@@ -200,25 +200,24 @@ final class CallPaths implements FailoverCall.Paths {
       return true;
     }
     MembershipView view = driver.view();
-    String objection =
+    String denialReason =
         path.relays(view.self()).stream()
-            .map(relay -> objectionTo(view, relay))
+            .map(relay -> checkRelay(view, relay))
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null);
-    if (objection != null) {
+    if (denialReason != null) {
       whyNone =
           Status.FAILED_PRECONDITION.withDescription(
-              "node %s is behind a relay: %s".formatted(PeerPaths.nameOf(view, peer), objection));
+              "node %s is behind a relay: %s"
+                  .formatted(PeerPaths.nameOf(view, peer), denialReason));
     }
-    return objection == null;
+    return denialReason == null;
   }
 
-  private @Nullable String objectionTo(MembershipView view, NodeId relay) {
+  private @Nullable String checkRelay(MembershipView view, NodeId relay) {
     Member member = view.members().get(relay);
-    return member == null
-        ? "node " + relay.shortName() + " is no member"
-        : rule.objectionTo(member);
+    return member == null ? "node " + relay.shortName() + " is no member" : rule.check(member);
   }
 
   @Override

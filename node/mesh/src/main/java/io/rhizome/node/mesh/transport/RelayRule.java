@@ -11,5 +11,5 @@ public interface RelayRule {
   RelayRule ANY = relay -> null;
 
   /** Returns the rule of policy that forbids a relay, or null. */
-  @Nullable String objectionTo(Member relay);
+  @Nullable String check(Member relay);
 }

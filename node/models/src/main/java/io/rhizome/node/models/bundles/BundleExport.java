@@ -263,13 +263,12 @@ final class BundleExport {
     List<Roster.Entry> allowed = new ArrayList<>();
     String refusal = "";
     for (Roster.Entry entry : nodes) {
-      String objection =
-          routing.objectionToHold(
-              model, entry.id(), lastSeen.getOrDefault(entry.id(), entry.labels()));
-      if (objection == null) {
+      String denialReason =
+          routing.checkHolder(model, entry.id(), lastSeen.getOrDefault(entry.id(), entry.labels()));
+      if (denialReason == null) {
         allowed.add(entry);
       } else {
-        refusal = "policy keeps '%s' from node %s: %s".formatted(model, entry.name(), objection);
+        refusal = "policy keeps '%s' from node %s: %s".formatted(model, entry.name(), denialReason);
       }
     }
     if (allowed.isEmpty()) {

@@ -104,9 +104,9 @@ final class BundleImport implements AutoCloseable {
   /** Returns the cipher of an item's files, or null if this node needs none of them. */
   private @Nullable BundleCipher plan(OpenedBundle opened, Item item, ItemChoice choice)
       throws BundleException, ModelException, IOException {
-    Optional<String> objection = choice.objection(item);
-    if (objection.isPresent()) {
-      parts.add(part(item.name(), false, objection.get()));
+    Optional<String> denialReason = choice.denialReason(item);
+    if (denialReason.isPresent()) {
+      parts.add(part(item.name(), false, denialReason.get()));
       return null;
     }
     if (node.models().manifest(item.manifest().id()).filter(choice::trusts).isPresent()) {

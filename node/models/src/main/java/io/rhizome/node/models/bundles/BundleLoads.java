@@ -87,7 +87,7 @@ final class BundleLoads {
     return (load.getFirst() || (!served.isEmpty() && !documents.hasRollout(model)))
         && served.stream().allMatch(held -> held.version() <= load.getVersion())
         && !documents.excludes(model, load.getVersion())
-        && node.routing().objectionToHold(model, node.id(), site.labels()) == null
+        && node.routing().checkHolder(model, node.id(), site.labels()) == null
         && isHeld(load, false);
   }
 

@@ -51,7 +51,7 @@ final class ItemChoice {
   }
 
   /** Returns why this node ignores an item; empty if it wants it. */
-  Optional<String> objection(Item item) {
+  Optional<String> denialReason(Item item) {
     if (!trusts(item.manifest())) {
       return Optional.of("no operator of this mesh signed it, or its signer has been revoked");
     }
@@ -59,7 +59,7 @@ final class ItemChoice {
       return Optional.of("policy names another release")
           .filter(why -> !documents.releases().containsValue(item.id()));
     }
-    String kept = routing.objectionToHold(item.model(), site.self(), labels);
+    String kept = routing.checkHolder(item.model(), site.self(), labels);
     if (kept != null) {
       return Optional.of("policy keeps it from this node: " + kept);
     }

@@ -414,7 +414,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       }
       ItemChoice choice = choose(bundle);
       List<Item> wanted =
-          bundle.items().stream().filter(item -> choice.objection(item).isEmpty()).toList();
+          bundle.items().stream().filter(item -> choice.denialReason(item).isEmpty()).toList();
       List<Item> held = wanted.stream().filter(choice::isAtSite).toList();
       List<Item> missing =
           wanted.stream().filter(item -> !item.isRelease() && !held.contains(item)).toList();

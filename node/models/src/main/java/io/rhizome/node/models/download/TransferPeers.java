@@ -133,7 +133,7 @@ public final class TransferPeers {
                 .flatMap(member -> member.state().models().stream())
                 .map(held -> held.model()))
         .distinct()
-        .allMatch(model -> rules.objection(peer, model).isEmpty());
+        .allMatch(model -> rules.denialReason(peer, model).isEmpty());
   }
 
   /** Describes a usable peer that holds a model, or may hold it. */
@@ -146,7 +146,7 @@ public final class TransferPeers {
   private Optional<SwarmPeer> describe(
       String here, Member peer, SignedManifest manifest, Manifest.File file) {
     boolean holder = advertises(peer, manifest.id());
-    return holder || rules.objection(peer, manifest.manifest().name()).isEmpty()
+    return holder || rules.denialReason(peer, manifest.manifest().name()).isEmpty()
         ? Optional.of(
             new SwarmPeer(
                 peer.id(),
@@ -163,15 +163,15 @@ public final class TransferPeers {
    * @throws ModelException {@code UNAVAILABLE} if that depends on its place, of which gossip has
    *     not told yet
    */
-  public Optional<String> objection(NodeId node, String model) throws ModelException {
+  public Optional<String> denialReason(NodeId node, String model) throws ModelException {
     Optional<Member> peer = member(node);
-    Optional<String> objection = rules.objection(peer.orElse(null), model);
-    if (peer.isEmpty() && objection.isPresent()) {
+    Optional<String> denialReason = rules.denialReason(peer.orElse(null), model);
+    if (peer.isEmpty() && denialReason.isPresent()) {
       var unused = far.findNode(node);
       throw new ModelException(
           ModelException.Code.UNAVAILABLE, "node " + node.shortName() + " is not known here yet");
     }
-    return objection;
+    return denialReason;
   }
 
   private Optional<Member> member(NodeId node) {

@@ -15,7 +15,7 @@ public interface TransferRules {
    *
    * @param peer null if its place is unknown
    */
-  Optional<String> objection(@Nullable Member peer, String model);
+  Optional<String> denialReason(@Nullable Member peer, String model);
 
   /**
    * The price per GB of fetching so many bytes from another site; {@link Double#MAX_VALUE} if the

@@ -166,8 +166,8 @@ public final class ModelFile {
     }
   }
 
-  private static ModelException invalid(Path file, String objection) {
-    return new ModelException(ModelException.Code.INVALID, file.getFileName() + " " + objection);
+  private static ModelException invalid(Path file, String denialReason) {
+    return new ModelException(ModelException.Code.INVALID, file.getFileName() + " " + denialReason);
   }
 
   private static ModelException unreadable(Path file, IOException cause) {

@@ -45,7 +45,7 @@ public final class JobCopies {
   }
 
   /** Returns the reason why placement loads a model for no job anywhere, if there is one. */
-  public Optional<String> objection(String model) {
+  public Optional<String> denialReason(String model) {
     Optional<PlacementRule> rule = policy.rule(model);
     if (rule.isEmpty()) {
       return Optional.of("no Placement applies to it (`rhizome placement default` adds one)");

@@ -23,7 +23,7 @@ record PolicyTransferRules(
     PolicyRouting routing, BooleanSupplier policyAwaited, Function<String, SiteFacts.Link> linkTo)
     implements TransferRules {
   @Override
-  public Optional<String> objection(@Nullable Member peer, String model) {
+  public Optional<String> denialReason(@Nullable Member peer, String model) {
     if (model.equals(Release.NAME)) {
       return Optional.empty(); // Every node may have the program, whatever a Route for "*" says.
     }
@@ -33,7 +33,7 @@ record PolicyTransferRules(
     return Optional.ofNullable(
         routing
             .rulesOfFiles(model)
-            .objectionToRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
+            .checkRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
   }
 
   @Override

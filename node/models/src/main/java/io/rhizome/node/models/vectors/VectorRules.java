@@ -31,24 +31,24 @@ record VectorRules(Mesh mesh) {
 
   /** Refuses to move a name from some vectors to others. */
   static void requireSame(String name, Vectors now, Vectors next) throws ModelException {
-    Optional<String> objection = now.objectionTo(next);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = now.checkSameAs(next);
+    if (denialReason.isPresent()) {
       throw new ModelException(
           ModelException.Code.CONFLICT,
           "%s, which would spoil a search index built with '%s'. Use a new name for the new vectors; or pass --replace-vectors, which switches all requests at once, and build the index again"
-              .formatted(objection.get(), name));
+              .formatted(denialReason.get(), name));
     }
   }
 
   /** Refuses a document that splits a name between two versions with other vectors. */
   static void requireUnmixed(VersionChoice choice, Vectors one, Vectors other)
       throws ModelException {
-    Optional<String> objection = one.objectionTo(other);
-    if (objection.isPresent()) {
+    Optional<String> denialReason = one.checkSameAs(other);
+    if (denialReason.isPresent()) {
       throw new ModelException(
           ModelException.Code.CONFLICT,
           "%s, and %s would mix them, which spoils a search index. Use a new name for the new vectors; or switch all requests at once with --replace-vectors, for which you %s"
-              .formatted(objection.get(), choice.document(), choice.remedyOfSplit()));
+              .formatted(denialReason.get(), choice.document(), choice.remedyOfSplit()));
     }
   }
 

@@ -32,7 +32,7 @@ record Vectors(
    * Says why the vectors of the next version may not share an index with these; empty if they may.
    * A version without vectors spoils no index. An embedder that cannot be compared is refused.
    */
-  Optional<String> objectionTo(Vectors next) {
+  Optional<String> checkSameAs(Vectors next) {
     if (fingerprint != null && next.fingerprint != null) {
       return Optional.of(fingerprint.difference(next.fingerprint))
           .filter(difference -> !difference.isEmpty())

@@ -180,7 +180,7 @@ public final class VectorsFeature implements Feature {
 
   /** Compares two versions by their recorded fingerprints alone. Does not block. */
   public boolean mayDiffer(String model, long one, long other) {
-    return fingerprints.known(model, one).objectionTo(fingerprints.known(model, other)).isPresent();
+    return fingerprints.known(model, one).checkSameAs(fingerprints.known(model, other)).isPresent();
   }
 
   /** Returns the recorded fingerprint of a version. Does not block. */

@@ -103,8 +103,7 @@ final class DriftSampler implements TrafficSampler {
             ? answered
             : node.names().described(request.model(), request.version()).version();
     boolean restricted =
-        node.routing().rules(request).about(null).closedFor("").objectionToPass(Place.UNKNOWN)
-            != null;
+        node.routing().rules(request).about(null).closedFor("").checkTransit(Place.UNKNOWN) != null;
     DriftSubject subject =
         DriftSubject.newBuilder()
             .setModel(request.model())

@@ -124,18 +124,18 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
   private CompletableFuture<DriftAnswer> change(
       NodeId owner, DatedReferenceChange command, List<String> routedNames) {
     Optional<Member> member = node.membership().get().member(owner);
-    String objection =
+    String denialReason =
         member.isPresent()
-            ? objection(routedNames, member.get())
+            ? denialReason(routedNames, member.get())
             : routedNames.isEmpty() ? null : "its owner has left";
-    if (objection != null) {
+    if (denialReason != null) {
       return CompletableFuture.failedFuture(
-          Status.PERMISSION_DENIED.withDescription(objection).asRuntimeException());
+          Status.PERMISSION_DENIED.withDescription(denialReason).asRuntimeException());
     }
     return owner.equals(node.id())
         ? keeper.change(command)
         : node.peers()
-            .restrictRelays(peer -> relay -> objection(routedNames, relay))
+            .restrictRelays(peer -> relay -> denialReason(routedNames, relay))
             .call(
                 owner,
                 DriftPeerServiceGrpc.getSetSiteReferenceMethod(),
@@ -143,11 +143,11 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
                 PeerCalls.within(DriftKeeper.CALL_TIMEOUT));
   }
 
-  private @Nullable String objection(List<String> routedNames, Member member) {
+  private @Nullable String denialReason(List<String> routedNames, Member member) {
     for (String name : routedNames) {
-      String objection = node.routing().objectionToRelay(name, member);
-      if (objection != null) {
-        return objection;
+      String denialReason = node.routing().checkRelay(name, member);
+      if (denialReason != null) {
+        return denialReason;
       }
     }
     return null;

@@ -24,7 +24,7 @@ public final class PreviousQueues {
   private volatile long sealedUntilNanos;
 
   /**
-   * Takes the open queues of all pipelines, each of which must obey {@link #objection}.
+   * Takes the open queues of all pipelines, each of which must obey {@link #denialReason}.
    *
    * @param allOpen returns false while a pipeline's queues are not among them, as after a start
    */
@@ -60,7 +60,7 @@ public final class PreviousQueues {
   }
 
   /** Returns why the queues take no messages now. Does not block. */
-  public Optional<String> objection() {
+  public Optional<String> denialReason() {
     return nanos.getAsLong() - sealedUntilNanos < 0
         ? Optional.of("the node is going back to an earlier release")
         : Optional.empty();

@@ -150,9 +150,9 @@ final class CameraRelay implements AutoCloseable {
     }
 
     void requireTrusted(String camera, CameraPins pins) throws UntrustedCameraException {
-      String objection = unsigned;
+      String denialReason = unsigned;
       if (!trust.fingerprint().isEmpty()) {
-        objection =
+        denialReason =
             shown.equals(trust.fingerprint()) ? "" : "it is not the one in source.fingerprint";
       } else if (trust.pinsAtFirstSight() && !shown.isEmpty()) {
         CameraPin pin =
@@ -163,13 +163,13 @@ final class CameraRelay implements AutoCloseable {
                     .setSigned(unsigned.isEmpty())
                     .build());
         boolean renewed = pin.getSigned() && unsigned.isEmpty();
-        objection =
+        denialReason =
             renewed || shown.equals(pin.getFingerprint())
                 ? ""
                 : "it is not the one that was pinned at first sight";
       }
-      if (!objection.isEmpty()) {
-        throw new UntrustedCameraException(objection, shown);
+      if (!denialReason.isEmpty()) {
+        throw new UntrustedCameraException(denialReason, shown);
       }
     }
 

@@ -44,7 +44,7 @@ public final class MessageQueues {
   final QueueLosses losses;
   final MessageOrder order;
 
-  private final Supplier<Optional<String>> objection;
+  private final Supplier<Optional<String>> denialReason;
   private final BooleanSupplier expectsOlder;
   private final LongSupplier nanos;
   private final DiskReserve reserve;
@@ -64,14 +64,14 @@ public final class MessageQueues {
    *
    * @param directory the pipeline's directory, which has the queues of its sinks too
    * @param sinks the number of those queues
-   * @param objection returns the reason why no message may be queued now, if there is one
+   * @param denialReason returns the reason why no message may be queued now, if there is one
    * @param expectsOlder returns true while a former owner may still move messages here
    */
   public MessageQueues(
       Path directory,
       int sinks,
       long maxBytes,
-      Supplier<Optional<String>> objection,
+      Supplier<Optional<String>> denialReason,
       BooleanSupplier expectsOlder,
       MessageOrder order,
       LongSupplier nanos,
@@ -85,7 +85,7 @@ public final class MessageQueues {
     setAsideMillis = size() > 0 && !Files.isDirectory(inUse) ? wallMillis : Long.MIN_VALUE;
     this.sinks = sinks;
     this.order = order;
-    this.objection = objection;
+    this.denialReason = denialReason;
     this.nanos = nanos;
     this.expectsOlder = expectsOlder;
   }
@@ -124,7 +124,7 @@ public final class MessageQueues {
   }
 
   private synchronized long add(DiskQueue queue, List<byte[]> records) throws IOException {
-    Optional<String> reason = objection.get();
+    Optional<String> reason = denialReason.get();
     if (reason.isPresent()) {
       throw new IOException(reason.get());
     }

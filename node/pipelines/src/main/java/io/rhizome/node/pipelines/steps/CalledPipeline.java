@@ -41,23 +41,23 @@ public final class CalledPipeline implements ComposedModel {
 
   private final PipelineSpec spec;
   private final IngressCalls.Dependencies parts;
-  private final Function<Sender.Step, Optional<String>> objection;
+  private final Function<Sender.Step, Optional<String>> denialReason;
   private final Consumer<StepResult> observer;
 
   /**
    * Creates a pipeline.
    *
-   * @param objection returns the reason why a caller's request must be refused
+   * @param denialReason returns the reason why a caller's request must be refused
    * @param observer receives each result, and must not block
    */
   public CalledPipeline(
       PipelineSpec spec,
       IngressCalls.Dependencies parts,
-      Function<Sender.Step, Optional<String>> objection,
+      Function<Sender.Step, Optional<String>> denialReason,
       Consumer<StepResult> observer) {
     this.spec = spec;
     this.parts = parts;
-    this.objection = objection;
+    this.denialReason = denialReason;
     this.observer = observer;
   }
 
@@ -72,7 +72,7 @@ public final class CalledPipeline implements ComposedModel {
     InFlightBytes.Hold hold = parts.memory().hold();
     CompletableFuture<ModelInferResponse> response;
     try {
-      Optional<String> refusal = objection.apply(steps);
+      Optional<String> refusal = denialReason.apply(steps);
       if (refusal.isPresent()) {
         throw new RefusedException(ErrorCode.FORBIDDEN, refusal.get());
       }

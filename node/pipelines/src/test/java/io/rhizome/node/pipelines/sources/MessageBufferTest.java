@@ -61,7 +61,7 @@ final class MessageBufferTest {
             directory,
             1,
             BOUND,
-            () -> rule.or(previous::objection),
+            () -> rule.or(previous::denialReason),
             () -> expectsOlder.getAsBoolean(),
             order,
             () -> nanos,
@@ -326,7 +326,7 @@ final class MessageBufferTest {
     allOpen = false;
     assertThat(previous.areEmpty()).isFalse();
     assertThat(previous.sealIfEmpty()).isFalse();
-    assertThat(previous.objection()).isEmpty();
+    assertThat(previous.denialReason()).isEmpty();
 
     allOpen = true;
     assertThat(previous.sealIfEmpty()).isTrue();
@@ -355,7 +355,7 @@ final class MessageBufferTest {
     arrive(2, false);
     pass(MessageBuffer.PATIENCE_NANOS);
     assertThat(previous.sealIfEmpty()).isFalse();
-    assertThat(previous.objection()).isEmpty();
+    assertThat(previous.denialReason()).isEmpty();
     assertThat(runAll()).containsExactly(0, 1);
 
     assertThat(previous.sealIfEmpty()).isTrue();

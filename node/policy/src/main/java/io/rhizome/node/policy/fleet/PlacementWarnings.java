@@ -33,14 +33,14 @@ final class PlacementWarnings {
     }
     RouteRules rules = fleet.rulesFor(List.of(spec.model(), fleet.modelOf(spec.model())));
     List<FleetNode> allowed =
-        selected.stream().filter(node -> rules.objectionToRun(fleet.place(node)) == null).toList();
+        selected.stream().filter(node -> rules.checkRun(fleet.place(node)) == null).toList();
     if (selected.isEmpty()) {
       warnings.add("spec.nodes selects no node, so copies have nowhere to go");
     } else if (allowed.isEmpty()) {
       FleetNode first = selected.get(0);
       warnings.add(
           "Routes forbid a copy on every selected node, so copies have nowhere to go; on %s, %s"
-              .formatted(first.name(), rules.objectionToRun(fleet.place(first))));
+              .formatted(first.name(), rules.checkRun(fleet.place(first))));
     } else {
       if (spec.perSite()) {
         smallSites(allowed, spec.min()).ifPresent(warnings::add);

@@ -36,11 +36,11 @@ final class RouteWarnings {
       return warnings;
     }
     RouteRules all = own.and(fleet.rulesFor(List.of(pattern)));
-    if (fleet.places().allMatch(place -> all.objectionToRun(place) != null)) {
+    if (fleet.places().allMatch(place -> all.checkRun(place) != null)) {
       FleetNode first = fleet.nodes.get(0);
       warnings.add(
           "no node may run '%s', so its requests are refused and its copies have nowhere to go; on %s, %s"
-              .formatted(pattern, first.name(), all.objectionToRun(fleet.place(first))));
+              .formatted(pattern, first.name(), all.checkRun(fleet.place(first))));
     } else {
       fleet
           .namesLike(pattern)
@@ -74,7 +74,7 @@ final class RouteWarnings {
             .toList();
     List<String> forbidden =
         holders.stream()
-            .filter(node -> rules.objectionToRun(fleet.place(node)) != null)
+            .filter(node -> rules.checkRun(fleet.place(node)) != null)
             .map(FleetNode::name)
             .toList();
     if (forbidden.isEmpty()) {

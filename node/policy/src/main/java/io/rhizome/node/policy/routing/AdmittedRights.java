@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** The rights of a node's admission, in the form that routers and placement use. */
 record AdmittedRights(NodeRights rights) implements ServingRights {
   @Override
-  public @Nullable String objection(@Nullable String tenant, String model) {
-    return rights.objection(tenant, model);
+  public @Nullable String denialReason(@Nullable String tenant, String model) {
+    return rights.denialReason(tenant, model);
   }
 }

@@ -240,27 +240,27 @@ public final class PolicyRouting implements Routing {
   }
 
   @Override
-  public @Nullable String objectionToSenders(Request request, NodeId self) {
+  public @Nullable String checkSenders(Request request, NodeId self) {
     if (!enrollments.get().limitsRequests()) {
       return null;
     }
     List<NodeId> visited = request.path().visited();
     String tenant = request.client().tenant();
-    String objection = visited.isEmpty() ? objectionToNode(self, tenant, request.model()) : null;
-    for (int i = 0; objection == null && i < visited.size(); i++) {
-      objection = objectionToNode(visited.get(i), tenant, request.model());
+    String denialReason = visited.isEmpty() ? checkNode(self, tenant, request.model()) : null;
+    for (int i = 0; denialReason == null && i < visited.size(); i++) {
+      denialReason = checkNode(visited.get(i), tenant, request.model());
     }
-    return objection;
+    return denialReason;
   }
 
   /** Returns why a node may not speak for or serve a tenant and a model, with its name; or null. */
-  public @Nullable String objectionToNode(NodeId node, String tenant, String model) {
+  public @Nullable String checkNode(NodeId node, String tenant, String model) {
     Roster.Entry limited = enrollments.get().limited(node);
     if (limited == null) {
       return null;
     }
-    String objection = limited.rights().objection(tenant, model);
-    return objection == null ? null : "node " + limited.name() + ": " + objection;
+    String denialReason = limited.rights().denialReason(tenant, model);
+    return denialReason == null ? null : "node " + limited.name() + ": " + denialReason;
   }
 
   /** Returns whether a route restricts the places at which a model may run, for any tenant. */
@@ -268,7 +268,7 @@ public final class PolicyRouting implements Routing {
     return rules.routes().all().stream()
         .map(Routed::route)
         .filter(route -> route.models().matcher(model).matches())
-        .anyMatch(route -> route.rules().closedFor("").objectionToRun(Place.UNKNOWN) != null);
+        .anyMatch(route -> route.rules().closedFor("").checkRun(Place.UNKNOWN) != null);
   }
 
   @Override
@@ -300,8 +300,8 @@ public final class PolicyRouting implements Routing {
   }
 
   /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */
-  public @Nullable String objectionToRelay(String model, Member relay) {
-    return rulesOfFiles(model).objectionToPass(place(relay));
+  public @Nullable String checkRelay(String model, Member relay) {
+    return rulesOfFiles(model).checkTransit(place(relay));
   }
 
   /** True if routes and rights let all data that may be on a member pass through a relay. */
@@ -329,8 +329,8 @@ public final class PolicyRouting implements Routing {
   }
 
   /** Returns the rule that keeps a model's files from a node, which may be away; or null. */
-  public @Nullable String objectionToHold(String model, NodeId node, Map<String, String> labels) {
-    return rulesOfFiles(model).objectionToRun(place(node, labels));
+  public @Nullable String checkHolder(String model, NodeId node, Map<String, String> labels) {
+    return rulesOfFiles(model).checkRun(place(node, labels));
   }
 
   /** Returns the rules for a model's files: those of the routes for all tenants, at any time. */

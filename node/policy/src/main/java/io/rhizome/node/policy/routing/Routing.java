@@ -31,7 +31,7 @@ public interface Routing {
    * Returns why a node that has passed the request on may not speak for its tenant and model, or
    * null. A client's request has {@code self} as its only such node.
    */
-  default @Nullable String objectionToSenders(Request request, NodeId self) {
+  default @Nullable String checkSenders(Request request, NodeId self) {
     return null;
   }
 

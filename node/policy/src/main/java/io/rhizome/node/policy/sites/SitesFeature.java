@@ -70,7 +70,7 @@ public final class SitesFeature implements Feature {
     probes = new LinkProbes(channels, node.membership());
     nanoClock = node.runtime()::nanos;
     node.every(SiteMonitor.TICK, () -> classify(node));
-    wayEnds = new WayEnds(node.routing()::objectionToRelay);
+    wayEnds = new WayEnds(node.routing()::checkRelay);
     isAdmitted = id -> node.enrolled().current().revoked(id).isEmpty();
     node.every(SiteMonitor.TICK, this::reviewWays);
   }

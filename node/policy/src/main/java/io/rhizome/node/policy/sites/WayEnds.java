@@ -51,7 +51,7 @@ final class WayEnds {
   /** The routes for all tenants, and the rights of nodes. */
   interface Rules {
     /** Returns the rule that keeps a model's requests from a node, or null. */
-    @Nullable String objectionToPass(String model, Member node);
+    @Nullable String checkTransit(String model, Member node);
   }
 
   /** The end of a way. {@code next} is the first node that it does not reach. */
@@ -138,7 +138,7 @@ final class WayEnds {
     // A member is of use if a request for one of its models can reach it.
     End end = null;
     for (Residency held : member.state().models()) {
-      Predicate<NodeId> mayPass = node -> objection(view, held.model(), node).isEmpty();
+      Predicate<NodeId> mayPass = node -> denialReason(view, held.model(), node).isEmpty();
       if (mayPass.test(view.self())) {
         NodeId forbidden = way.relays().stream().filter(mayPass.negate()).findFirst().orElse(null);
         if (forbidden == null || graph.best(view.self(), member.id(), mayPass) != null) {
@@ -150,7 +150,8 @@ final class WayEnds {
                 way,
                 forbidden,
                 "may not pass model '%s': %s"
-                    .formatted(held.model(), objection(view, held.model(), forbidden).orElse("")),
+                    .formatted(
+                        held.model(), denialReason(view, held.model(), forbidden).orElse("")),
                 "add a link around node "
                     + PeerPaths.nameOf(view, forbidden)
                     + ", or change the Route or that node's rights");
@@ -159,8 +160,8 @@ final class WayEnds {
     return end;
   }
 
-  private Optional<String> objection(MembershipView view, String model, NodeId node) {
-    return view.member(node).map(member -> rules.objectionToPass(model, member));
+  private Optional<String> denialReason(MembershipView view, String model, NodeId node) {
+    return view.member(node).map(member -> rules.checkTransit(model, member));
   }
 
   private static End endBefore(

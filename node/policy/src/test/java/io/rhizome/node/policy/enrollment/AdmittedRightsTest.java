@@ -194,12 +194,12 @@ final class AdmittedRightsTest {
 
   @Test
   void namesMatchExactlyOrByTheirStart() {
-    assertThat(SHIP.objection("bridge", "yolo-n")).isNull();
-    assertThat(SHIP.objection(null, "digits")).isNull();
-    assertThat(SHIP.objection("bridge", "digits-2")).contains("model 'digits-2'");
-    assertThat(SHIP.objection("bridge2", "digits")).contains("tenant 'bridge2'");
-    assertThat(SHIP.objection("", "digits")).contains("without a tenant");
-    assertThat(new NodeRights(Vote.YES, List.of("-"), List.of()).objection("", "x")).isNull();
+    assertThat(SHIP.denialReason("bridge", "yolo-n")).isNull();
+    assertThat(SHIP.denialReason(null, "digits")).isNull();
+    assertThat(SHIP.denialReason("bridge", "digits-2")).contains("model 'digits-2'");
+    assertThat(SHIP.denialReason("bridge2", "digits")).contains("tenant 'bridge2'");
+    assertThat(SHIP.denialReason("", "digits")).contains("without a tenant");
+    assertThat(new NodeRights(Vote.YES, List.of("-"), List.of()).denialReason("", "x")).isNull();
     assertThat(new NodeRights(Vote.YES, List.of("a", "*"), List.of("*"))).isEqualTo(NodeRights.ALL);
     assertThat(NodeRights.ALL.covers(SHIP)).isTrue();
     assertThat(SHIP.covers(NodeRights.ALL)).isFalse();

@@ -97,8 +97,8 @@ final class PolicyRoutingTest {
 
     assertThat(routing.rules(request("med-x", "")))
         .isEqualTo(new RouteRules(List.of("ch"), List.of("edge"), 3));
-    assertThat(routing.rules(request("us-x", "")).objectionToPass(place("us"))).isNotNull();
-    assertThat(routing.rules(request("us-x", "")).objectionToPass(place("eu"))).isNotNull();
+    assertThat(routing.rules(request("us-x", "")).checkTransit(place("us"))).isNotNull();
+    assertThat(routing.rules(request("us-x", "")).checkTransit(place("eu"))).isNotNull();
   }
 
   @Test
@@ -166,11 +166,11 @@ final class PolicyRoutingTest {
     RouteRules anywhere = routing.rules(request("m", "")).loadingOnDemand(true).closedFor("");
     RouteRules inEurope = routing.rules(request("e", ""));
 
-    assertThat(anywhere.objectionToPass(routing.place(member("a"), member("a"))))
+    assertThat(anywhere.checkTransit(routing.place(member("a"), member("a"))))
         .contains("encrypted device");
-    assertThat(anywhere.objectionToRun(routing.place(encrypted("b"), member("a")))).isNull();
-    assertThat(inEurope.objectionToRun(routing.place(encrypted("a"), member("b")))).isNull();
-    assertThat(inEurope.objectionToRun(routing.place(encrypted("b"), member("a"))))
+    assertThat(anywhere.checkRun(routing.place(encrypted("b"), member("a")))).isNull();
+    assertThat(inEurope.checkRun(routing.place(encrypted("a"), member("b")))).isNull();
+    assertThat(inEurope.checkRun(routing.place(encrypted("b"), member("a"))))
         .contains("exclude zone");
     assertThat(routing.hasLocationRules("m")).isTrue();
   }
@@ -238,7 +238,7 @@ final class PolicyRoutingTest {
 
     assertThat(routing.rules(request("digits", "")).zones()).containsExactly("eu");
     assertThat(routing.rules(request("digits", "")).minSecurityLevel()).isEqualTo(1);
-    assertThat(routing.rules(request("med-x", "")).objectionToPass(place("eu")))
+    assertThat(routing.rules(request("med-x", "")).checkTransit(place("eu")))
         .contains("cannot read Route/new");
     assertThat(routing.rules(request("other", "")).closed()).isEmpty();
   }
@@ -250,7 +250,7 @@ final class PolicyRoutingTest {
         "night",
         "{\"models\":\"*\",\"timeWindows\":[{\"start\":\"22:00\",\"duration\":\"8h\"}]}");
 
-    assertThat(routing.rules(request("digits", "")).objectionToPass(place("eu")))
+    assertThat(routing.rules(request("digits", "")).checkTransit(place("eu")))
         .isEqualTo("timeWindows of Route/night exclude now");
     for (String open : List.of("22:00", "23:59", "00:00", "05:59")) {
       now = LocalTime.parse(open);

@@ -84,7 +84,7 @@ public interface Forwarder {
     }
 
     /** Returns the rule of policy that forbids the request to pass through a relay, or null. */
-    default @Nullable String objectionToRelay(Member relay) {
+    default @Nullable String checkRelay(Member relay) {
       return null;
     }
 

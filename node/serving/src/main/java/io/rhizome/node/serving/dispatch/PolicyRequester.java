@@ -55,9 +55,9 @@ record PolicyRequester(
   }
 
   @Override
-  public Optional<String> objectionToSite(String site) {
+  public Optional<String> checkSite(String site) {
     // An engine has the rights of its node, which routing has checked.
-    return Optional.ofNullable(routing.rules(request).about(null).objectionToRun(place(site)));
+    return Optional.ofNullable(routing.rules(request).about(null).checkRun(place(site)));
   }
 
   private Place place(String site) {

@@ -81,9 +81,9 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   }
 
   @Override
-  public final @Nullable String objectionToRelay(Member relay) {
+  public final @Nullable String checkRelay(Member relay) {
     ClusterView view = execution.view();
-    return view.rules(execution.request()).objectionToPass(view, relay.id());
+    return view.rules(execution.request()).checkTransit(view, relay.id());
   }
 
   @Override

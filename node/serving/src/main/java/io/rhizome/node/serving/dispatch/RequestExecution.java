@@ -308,9 +308,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
       return last;
     }
     ErrorCode code = ErrorCode.of(error.kind());
-    ServingError objection = unsuitable;
-    if (objection != null && unsuitableCount == rejections && code.outcome() == Outcome.REFUSED) {
-      return objection;
+    ServingError denialReason = unsuitable;
+    if (denialReason != null
+        && unsuitableCount == rejections
+        && code.outcome() == Outcome.REFUSED) {
+      return denialReason;
     }
     String message = error.message();
     if (code == ErrorCode.UNKNOWN_MODEL) {

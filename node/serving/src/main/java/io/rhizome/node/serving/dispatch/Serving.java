@@ -424,12 +424,12 @@ public final class Serving {
     } catch (AccessException e) {
       return e.error();
     }
-    String objection = routing.objectionToSenders(request, self);
-    if (objection != null) {
+    String denialReason = routing.checkSenders(request, self);
+    if (denialReason != null) {
       return new ServingError(
           ErrorCode.FORBIDDEN,
           "the request may not pass "
-              + objection
+              + denialReason
               + "; call another node, or ask an operator to widen them with `rhizome node rights`");
     }
     // A request that enters here was counted before its body was parsed.
@@ -616,7 +616,7 @@ public final class Serving {
         .findModel(
             request.model(),
             request.version(),
-            member -> rules.objectionToRun(routing.place(member, member)) == null,
+            member -> rules.checkRun(routing.place(member, member)) == null,
             rules.loadOnDemand() || holders(request.model()).hasSpares(request.version()));
   }
 

@@ -32,5 +32,5 @@ public interface Requester {
    *
    * @param site empty if the engine's location is unknown
    */
-  Optional<String> objectionToSite(String site);
+  Optional<String> checkSite(String site);
 }

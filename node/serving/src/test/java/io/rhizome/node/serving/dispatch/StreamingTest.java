@@ -74,9 +74,9 @@ class StreamingTest {
     mesh.stream();
     Requester requester = mesh.engines.calls.get(0).requester;
 
-    assertThat(requester.objectionToSite("plant")).isEmpty();
-    assertThat(requester.objectionToSite("lab").orElseThrow()).contains("minSecurityLevel");
-    assertThat(requester.objectionToSite("").orElseThrow()).contains("minSecurityLevel");
+    assertThat(requester.checkSite("plant")).isEmpty();
+    assertThat(requester.checkSite("lab").orElseThrow()).contains("minSecurityLevel");
+    assertThat(requester.checkSite("").orElseThrow()).contains("minSecurityLevel");
   }
 
   @Test
@@ -200,12 +200,13 @@ class StreamingTest {
   @Test
   void tellsTheClientIfNoEngineCanTakeTheRequest() {
     mesh.holds(A, Status.ALIVE, 1);
-    ServingError objection = new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
+    ServingError denialReason =
+        new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
     StreamClient client = streamWithUnansweredProbes(mesh);
     mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));
-    mesh.streamed.get(0).result.onFailure(objection, report(Outcome.REFUSED));
+    mesh.streamed.get(0).result.onFailure(denialReason, report(Outcome.REFUSED));
 
-    assertThat(client.error()).isEqualTo(objection);
+    assertThat(client.error()).isEqualTo(denialReason);
 
     StreamClient other = streamWithUnansweredProbes(mesh);
     mesh.engines.calls.get(1).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));

@@ -89,7 +89,7 @@ final class DaemonRules implements NodePolicy {
   public boolean mayRelayFiles(String model, NodeId relay) {
     return host.membership()
         .member(relay)
-        .filter(member -> routing.objectionToRelay(model, member) == null)
+        .filter(member -> routing.checkRelay(model, member) == null)
         .isPresent();
   }
 

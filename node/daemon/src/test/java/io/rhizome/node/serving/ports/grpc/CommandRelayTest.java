@@ -261,7 +261,7 @@ class CommandRelayTest {
     Endpoint address = new Endpoint("relay", 1);
     NodeState state = new NodeState(address, address, new TreeMap<>(), List.of());
     Member relay = new Member(entry.proofs.self(), Member.Status.ALIVE, 1, state, 0);
-    assertThat(rules.get(rules.size() - 1).objectionTo(relay)).isEqualTo("not for scans");
+    assertThat(rules.get(rules.size() - 1).check(relay)).isEqualTo("not for scans");
   }
 
   @Test

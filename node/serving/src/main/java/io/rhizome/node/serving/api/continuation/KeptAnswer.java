@@ -285,7 +285,7 @@ public final class KeptAnswer implements Continuation {
 
   /** Checks the request, and returns its progress if it is itself a continuation. */
   private AnswerProgress readRequest() {
-    PlainRequest.objection(request.body()).ifPresent(why -> giveUp(Outcome.NOT_PLAIN_TEXT, why));
+    PlainRequest.denialReason(request.body()).ifPresent(why -> giveUp(Outcome.NOT_PLAIN_TEXT, why));
     return AnswerProgress.of(request.continues() ? findProgress().value() : JSON.missingNode());
   }
 

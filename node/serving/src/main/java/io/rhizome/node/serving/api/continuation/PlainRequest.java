@@ -34,7 +34,7 @@ public final class PlainRequest {
   private PlainRequest() {}
 
   /** Returns what keeps the answer to a body from being continued. Skips the texts in the body. */
-  public static Optional<String> objection(byte[] body) {
+  public static Optional<String> denialReason(byte[] body) {
     try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
       parser.nextToken();
       while (parser.nextToken() == JsonToken.FIELD_NAME) {

@@ -107,7 +107,7 @@ public final class GrpcForwarder implements Forwarder {
   private <Q, R> @Nullable ClientCall<Q, R> newCall(
       NodeId to, MethodDescriptor<Q, R> method, CallOptions options, Failures attempt) {
     ClientCall<Q, R> call =
-        channels.newAttempt(to, method, options, attempt.path(), attempt::objectionToRelay);
+        channels.newAttempt(to, method, options, attempt.path(), attempt::checkRelay);
     if (call == null) {
       attempt.onBroken("left the mesh", false);
     }

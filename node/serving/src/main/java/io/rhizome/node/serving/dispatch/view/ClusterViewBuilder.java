@@ -319,7 +319,7 @@ public final class ClusterViewBuilder {
                           index.members,
                           member,
                           relay ->
-                              rules.objectionToPass(
+                              rules.checkTransit(
                                       index
                                           .members
                                           .member(relay)

@@ -107,13 +107,13 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
   @Override
   public HttpResponse serve(HttpService delegate, ServiceRequestContext ctx, HttpRequest request)
       throws Exception {
-    String objection = objection(ctx, request.headers(), needsNoKey.test(ctx));
-    return objection == null
+    String denialReason = denialReason(ctx, request.headers(), needsNoKey.test(ctx));
+    return denialReason == null
         ? delegate.serve(ctx, request)
-        : errors.apply(ctx, new ServingError(ErrorCode.FORBIDDEN, objection));
+        : errors.apply(ctx, new ServingError(ErrorCode.FORBIDDEN, denialReason));
   }
 
-  private @Nullable String objection(
+  private @Nullable String denialReason(
       ServiceRequestContext ctx, RequestHeaders headers, boolean keyless) {
     String authority = headers.authority();
     if (keyless

@@ -17,7 +17,7 @@ import java.util.Set;
  * @param recalled the sites whose parts are taken back
  * @param newSites the sites that are to get items, and to which the model's files must move
  */
-record Orders(
+record JobInstructions(
     int localSlices,
     String waiting,
     boolean inSite,
@@ -25,17 +25,17 @@ record Orders(
     Set<String> recalled,
     List<Market.Quote> newSites) {
   /** The job runs from here, wherever its items are routed. */
-  static final Orders NONE = here(Integer.MAX_VALUE, "", false, Map.of());
+  static final JobInstructions NONE = here(Integer.MAX_VALUE, "", false, Map.of());
 
-  static final Orders IN_SITE = here(Integer.MAX_VALUE, "", true, Map.of());
-  static final Orders UNDECIDED = here(0, "the sites are being compared", false, Map.of());
+  static final JobInstructions IN_SITE = here(Integer.MAX_VALUE, "", true, Map.of());
+  static final JobInstructions UNDECIDED = here(0, "the sites are being compared", false, Map.of());
 
-  private static Orders here(
+  private static JobInstructions here(
       int slices, String waiting, boolean inSite, Map<String, Integer> shares) {
-    return new Orders(slices, waiting, inSite, shares, Set.of(), List.of());
+    return new JobInstructions(slices, waiting, inSite, shares, Set.of(), List.of());
   }
 
-  static Orders following(OffloadPlan plan) {
+  static JobInstructions following(OffloadPlan plan) {
     return here(
         plan.elsewhere().isEmpty() ? Integer.MAX_VALUE : 0,
         plan.elsewhere().orElse(""),
@@ -43,8 +43,12 @@ record Orders(
         plan.shares());
   }
 
-  static Orders following(
-      Job job, Course.Decision decision, Tally tally, List<Market.Quote> quotes, String home) {
+  static JobInstructions following(
+      Job job,
+      JobScheduler.Decision decision,
+      ItemCounts tally,
+      List<Market.Quote> quotes,
+      String home) {
     int dueHere = decision.due().getOrDefault(home, 0);
     // The slices that a crashed node leaves behind can only be claimed here.
     boolean onlyLeftovers = tally.open() == 0 && tally.busyAt(home) > 0;
@@ -52,7 +56,7 @@ record Orders(
         quotes.stream()
             .anyMatch(
                 quote -> quote.site().equals(home) && quote.standing() == Market.Standing.LOADED);
-    return new Orders(
+    return new JobInstructions(
         onlyLeftovers ? Integer.MAX_VALUE : OffloadPlan.slices(job, dueHere),
         decision.waiting().isEmpty() ? "its next items start in a moment" : decision.waiting(),
         dueHere > 0 || (tally.busyAt(home) > 0 && loadedHere),

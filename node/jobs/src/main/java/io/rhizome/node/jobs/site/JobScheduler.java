@@ -3,12 +3,12 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobForecast;
+import io.rhizome.node.jobs.JobForecast.Choice;
+import io.rhizome.node.jobs.JobForecast.Estimate;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.jobs.Outlook;
-import io.rhizome.node.jobs.Outlook.Choice;
-import io.rhizome.node.jobs.Outlook.Estimate;
 import io.rhizome.node.jobs.plan.Candidate;
 import io.rhizome.node.jobs.plan.JobPlanner;
 import io.rhizome.node.jobs.plan.Plan;
@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Steers one job: turns the sites' quotes and the job's progress into a {@link Decision}. The
- * driver asks again every second, so a wrong estimate, a new price or a lost site changes the next
- * one.
+ * Chooses where and when one job's items run: turns the sites' quotes and the job's progress into a
+ * {@link Decision}. The driver asks again every second, so a wrong estimate, a new price or a lost
+ * site changes the next one.
  *
  * <pre>
  * the job                                   the decision
@@ -50,7 +50,7 @@ import java.util.stream.Stream;
  *
  * <p>Time is passed in. Not thread-safe.
  */
-final class Course {
+final class JobScheduler {
   /** A plan with a time to finish by counts on this share of each site's rate. */
   private static final double SAFE_RATE = 0.8;
 
@@ -97,7 +97,7 @@ final class Course {
 
   private final Market market;
   private final Job job;
-  private final Map<String, Pace> paces = new TreeMap<>();
+  private final Map<String, ResultRate> paces = new TreeMap<>();
 
   /** True if the last decision gave this site items, other than a sample. */
   private boolean dueAtHome;
@@ -111,7 +111,7 @@ final class Course {
   record Facts(
       long nowMillis,
       long nowNanos,
-      Tally tally,
+      ItemCounts tally,
       Bill bill,
       List<Quote> quotes,
       List<Plan.Share> booked,
@@ -127,7 +127,7 @@ final class Course {
    * @param waiting why this site starts no item
    */
   record Decision(
-      Outlook outlook,
+      JobForecast forecast,
       Plan plan,
       List<Plan.Share> bookings,
       boolean steers,
@@ -135,7 +135,7 @@ final class Course {
       Set<String> recalled,
       String waiting) {}
 
-  Course(Market market, Job job) {
+  JobScheduler(Market market, Job job) {
     this.market = market;
     this.job = job;
   }
@@ -157,8 +157,8 @@ final class Course {
     return new Round(facts).decide();
   }
 
-  private Pace pace(String site) {
-    return paces.computeIfAbsent(site, first -> new Pace());
+  private ResultRate pace(String site) {
+    return paces.computeIfAbsent(site, first -> new ResultRate());
   }
 
   /** What a job may wait for. */
@@ -171,8 +171,8 @@ final class Course {
   /** The making of one decision. */
   private final class Round {
     private final Facts facts;
-    private final Tally tally;
-    private final Measures measures;
+    private final ItemCounts tally;
+    private final ItemEstimator measures;
     private final JobPlacement wanted = job.spec().placement();
     private final List<Quote> quotes;
     private Patience patience = Patience.NONE;
@@ -180,7 +180,7 @@ final class Course {
     Round(Facts facts) {
       this.facts = facts;
       tally = facts.tally();
-      measures = new Measures(facts.bill(), facts.quotes(), tally);
+      measures = new ItemEstimator(facts.bill(), facts.quotes(), tally);
       quotes =
           Stream.concat(facts.quotes().stream(), departedSites())
               .map(this::observe)
@@ -198,7 +198,7 @@ final class Course {
 
     private Quote observe(Quote quote) {
       String site = quote.site();
-      Pace pace = pace(site);
+      ResultRate pace = pace(site);
       double usualSeconds = usualSeconds(quote);
       if (!quote.isUsable()) {
         pace.onOutage(facts.nowNanos());
@@ -270,16 +270,16 @@ final class Course {
 
     Decision decide() {
       Plan plan = plan();
-      Outlook outlook = outlook(plan);
+      JobForecast forecast = forecast(plan);
       boolean steers = steers(market, job.spec()) && quotes.stream().anyMatch(Quote::isUsable);
       Plan ready = new Plan(plan.shares().stream().filter(this::isReady).toList(), 0);
       boolean waits = ready.items() == 0 && plan.items() > 0 && isWindowOpen();
-      boolean samples = steers && !outlook.late() && needsSample(waits);
+      boolean samples = steers && !forecast.late() && needsSample(waits);
       Map<String, Integer> due = !steers ? Map.of() : samples ? sampleSlice() : due(ready);
       dueAtHome = !samples && due.containsKey(market.home());
       String waiting =
           samples ? "a sample of its items measures the run time" : waiting(plan, waits);
-      return new Decision(outlook, plan, bookings(plan), steers, due, recalled(), waiting);
+      return new Decision(forecast, plan, bookings(plan), steers, due, recalled(), waiting);
     }
 
     /** Returns whether a share has no reason to wait. */
@@ -477,7 +477,7 @@ final class Course {
       return others.isEmpty() ? "" : "its items go to " + String.join(", ", others);
     }
 
-    private Outlook outlook(Plan plan) {
+    private JobForecast forecast(Plan plan) {
       List<Choice> sites = new ArrayList<>();
       for (Quote quote : quotes) {
         Plan alone =
@@ -497,7 +497,7 @@ final class Course {
               .finishBy()
               .filter(by -> plan.unplanned() > 0 || endMillis > by.toEpochMilli())
               .isPresent();
-      return new Outlook(sites, estimate(plan), late);
+      return new JobForecast(sites, estimate(plan), late);
     }
 
     private Estimate estimate(Plan plan) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The items of a job, by where they are. Immutable.
+ * The counts of a job's items, by where they are. Immutable.
  *
  * @param open the items that nobody has claimed
  * @param busy the items that each site works on
@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * @param leftBytes the size of the items without a result
  * @param sampled true if all {@link SampleSlices} have started
  */
-record Tally(
+record ItemCounts(
     int open,
     Map<String, Integer> busy,
     Map<String, Integer> done,
@@ -31,11 +31,11 @@ record Tally(
     long leftBytes,
     boolean sampled) {
   /** Returns the tally of a job that has not begun. */
-  static Tally ofNew(Job job, long bytes) {
-    return new Tally(job.items(), Map.of(), Map.of(), Map.of(), Map.of(), bytes, false);
+  static ItemCounts ofNew(Job job, long bytes) {
+    return new ItemCounts(job.items(), Map.of(), Map.of(), Map.of(), Map.of(), bytes, false);
   }
 
-  static Tally of(JournalEntry entry, List<SliceState> states, String home) {
+  static ItemCounts of(JournalEntry entry, List<SliceState> states, String home) {
     int open = 0;
     long leftBytes = entry.bytes();
     Map<String, Long> doneBytes = new TreeMap<>();
@@ -63,7 +63,7 @@ record Tally(
         parts.merge(site, 1, Integer::sum);
       }
     }
-    return new Tally(
+    return new ItemCounts(
         open, busy, done, parts, doneBytes, leftBytes, SampleSlices.open(entry, states).isEmpty());
   }
 

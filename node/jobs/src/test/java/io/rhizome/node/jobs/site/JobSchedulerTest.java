@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobForecast.Choice;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.jobs.Outlook.Choice;
 import io.rhizome.node.jobs.Usage;
 import io.rhizome.node.jobs.plan.Plan;
 import io.rhizome.node.jobs.plan.Tariff;
-import io.rhizome.node.jobs.site.Course.Decision;
+import io.rhizome.node.jobs.site.JobScheduler.Decision;
 import io.rhizome.node.jobs.site.Market.Quote;
 import io.rhizome.node.jobs.site.Market.Sample;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Plays whole jobs second by second. An item takes a worker for a second. */
-class CourseTest {
+class JobSchedulerTest {
   private static final int ITEM_BYTES = 100;
   private static final Sample MEASURED = new Sample(1, ITEM_BYTES, 0);
 
@@ -42,17 +42,17 @@ class CourseTest {
   private final Map<String, Integer> busy = new TreeMap<>();
   private final Map<String, Integer> done = new TreeMap<>();
   private Job job;
-  private Course course;
+  private JobScheduler scheduler;
   private Bill bill = Bill.NONE;
   private List<Plan.Share> booked = List.of();
   private int open;
   private int second;
 
-  CourseTest() {
+  JobSchedulerTest() {
     offer("home", 1, 10);
     offer("cloud", 0.1, 20);
     job = job(1, 0);
-    course = new Course(market, job);
+    scheduler = new JobScheduler(market, job);
   }
 
   private void offer(String site, double price, int workers) {
@@ -74,7 +74,7 @@ class CourseTest {
 
   private void submit(int items, int withinSeconds) {
     job = job(items, withinSeconds);
-    course = new Course(market, job);
+    scheduler = new JobScheduler(market, job);
     open = items;
   }
 
@@ -90,8 +90,8 @@ class CourseTest {
     Map<String, Long> doneBytes = new TreeMap<>();
     done.forEach((site, items) -> doneBytes.put(site, (long) items * ITEM_BYTES));
     long leftBytes = (long) (job.items() - bill.total().items()) * ITEM_BYTES;
-    Tally tally =
-        new Tally(
+    ItemCounts tally =
+        new ItemCounts(
             open,
             Map.copyOf(busy),
             Map.copyOf(done),
@@ -99,8 +99,8 @@ class CourseTest {
             doneBytes,
             leftBytes,
             open < job.items());
-    return course.decide(
-        new Course.Facts(
+    return scheduler.decide(
+        new JobScheduler.Facts(
             now(),
             TimeUnit.SECONDS.toNanos(second),
             tally,
@@ -161,7 +161,7 @@ class CourseTest {
   @Test
   void allItemsRunAtTheCheapSiteAndCostWhatWasEstimated() {
     submit(2_000, 0);
-    double estimate = decide().outlook().rest().cost();
+    double estimate = decide().forecast().rest().cost();
 
     assertDoneWithin(110);
     assertThat(done).containsOnlyKeys("cloud");
@@ -186,7 +186,7 @@ class CourseTest {
     submit(1_000, 0);
 
     assertThat(decide().due()).isEqualTo(Map.of("home", 1));
-    assertThat(decide().outlook().rest().endMillis()).isZero();
+    assertThat(decide().forecast().rest().endMillis()).isZero();
     step();
     assertThat(decide().due()).containsOnlyKeys("cloud");
   }
@@ -221,7 +221,7 @@ class CourseTest {
   void saysAtOnceThatATimeCannotBeMetAndUsesAllSites() {
     submit(9_000, 200);
 
-    assertThat(decide().outlook().late()).isTrue();
+    assertThat(decide().forecast().late()).isTrue();
     assertThat(decide().due()).containsOnlyKeys("home", "cloud");
   }
 
@@ -281,7 +281,7 @@ class CourseTest {
     speeds.put("cloud", 0);
     market.remove("cloud");
 
-    assertThat(decide().outlook().sites())
+    assertThat(decide().forecast().sites())
         .extracting(Choice::excluded)
         .contains("it has left the mesh");
     assertDoneWithin(900);
@@ -334,7 +334,7 @@ class CourseTest {
     booked = List.of(new Plan.Share("home", 9_000, now(), now() + 900_000, 0));
     submit(64, 120);
 
-    assertThat(decide().outlook().late()).isTrue();
+    assertThat(decide().forecast().late()).isTrue();
     assertThat(decide().waiting()).isEmpty();
     assertDoneWithin(7);
   }

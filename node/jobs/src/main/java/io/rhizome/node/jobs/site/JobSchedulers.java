@@ -3,8 +3,8 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.plan.Plan;
 import java.util.ArrayDeque;
@@ -22,17 +22,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The {@link Course} of each open job, as this node sees it. Every node of a site decides by
+ * The {@link JobScheduler} of each open job, as this node sees it. Every node of a site decides by
  * itself, from the same bills and slices. One thread calls {@link #update} and {@link #retain}; the
  * other methods are thread-safe.
  */
-public final class Courses {
+public final class JobSchedulers {
   /** A refusal counts for this time, which is above the longest pause between two attempts. */
   private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final Market market;
   private final SiteClock clock;
-  private final Map<Job, Course> courses = new HashMap<>();
+  private final Map<Job, JobScheduler> schedulers = new HashMap<>();
   private final Map<Job, Long> refusedNanos = new ConcurrentHashMap<>();
   private final NavigableMap<Job, Decided> decisions =
       new ConcurrentSkipListMap<>(Job.MOST_URGENT_FIRST);
@@ -43,23 +43,24 @@ public final class Courses {
    * @param booked the shares of this job and all more urgent ones, by {@link Market#pool}; the next
    *     job reads only these
    */
-  private record Decided(Outlook outlook, Map<Set<String>, List<Plan.Share>> booked) {}
+  private record Decided(JobForecast forecast, Map<Set<String>, List<Plan.Share>> booked) {}
 
-  Courses(Market market, SiteClock clock) {
+  JobSchedulers(Market market, SiteClock clock) {
     this.market = market;
     this.clock = clock;
   }
 
   /** Decides anew for a job. Call it for the most urgent job first. */
-  Course.Decision update(JournalEntry entry, Tally tally, Bill bill, List<Market.Quote> quotes) {
+  JobScheduler.Decision update(
+      JournalEntry entry, ItemCounts tally, Bill bill, List<Market.Quote> quotes) {
     Job job = entry.job();
     Long refusal = refusedNanos.get(job);
     boolean refused = refusal != null && clock.nanos() - refusal < REFUSAL_NANOS;
-    Course.Decision decision =
-        courses
-            .computeIfAbsent(job, first -> new Course(market, job))
+    JobScheduler.Decision decision =
+        schedulers
+            .computeIfAbsent(job, first -> new JobScheduler(market, job))
             .decide(
-                new Course.Facts(
+                new JobScheduler.Facts(
                     clock.millis(),
                     clock.nanos(),
                     tally,
@@ -72,7 +73,7 @@ public final class Courses {
         market.pool(job.spec()),
         decision.bookings(),
         (before, own) -> join(Stream.concat(before.stream(), own.stream())));
-    decisions.put(job, new Decided(decision.outlook(), booked));
+    decisions.put(job, new Decided(decision.forecast(), booked));
     return decision;
   }
 
@@ -124,15 +125,15 @@ public final class Courses {
     return List.copyOf(joined);
   }
 
-  Outlook outlook(Job job) {
+  JobForecast forecast(Job job) {
     Decided last = decisions.get(job);
-    return last == null ? Outlook.NONE : last.outlook();
+    return last == null ? JobForecast.NONE : last.forecast();
   }
 
   /** Returns the jobs that are not expected to finish by their time, the most urgent first. */
   public List<JobId> late() {
     return decisions.entrySet().stream()
-        .filter(each -> each.getValue().outlook().late())
+        .filter(each -> each.getValue().forecast().late())
         .map(each -> each.getKey().id())
         .toList();
   }
@@ -140,7 +141,7 @@ public final class Courses {
   /** Forgets all other jobs. */
   void retain(Set<Job> jobs) {
     refusedNanos.keySet().retainAll(jobs);
-    courses.keySet().retainAll(jobs);
+    schedulers.keySet().retainAll(jobs);
     decisions.keySet().removeIf(job -> !jobs.contains(job));
   }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-final class JournalRoomTest {
+final class JournalQuotaTest {
   private static final long MIB = 1 << 20;
 
   /** A disk with a fixed size and adjustable free space. */
@@ -78,18 +78,18 @@ final class JournalRoomTest {
 
   private static void assertLeaves(long reserve, long diskBytes) throws JobException {
     Disk disk = new Disk(diskBytes);
-    JournalRoom room = new JournalRoom(Long.MAX_VALUE / 2, new DiskReserve(disk), List.of());
+    JournalQuota room = new JournalQuota(Long.MAX_VALUE / 2, new DiskReserve(disk), List.of());
     disk.free = reserve + 9;
     room.require(1, 9);
-    assertThat(room.objection()).isEmpty();
+    assertThat(room.denialReason()).isEmpty();
     assertThatThrownBy(() -> room.require(1, 10))
         .isInstanceOfSatisfying(
             JobException.class, e -> assertThat(e.code()).isEqualTo(JobException.Code.FULL))
         .hasMessageContaining("no space left");
     disk.free = reserve - 1;
-    assertThat(room.objection().orElseThrow()).contains("kept free for policy");
+    assertThat(room.denialReason().orElseThrow()).contains("kept free for policy");
     disk.free = reserve;
-    assertThat(room.objection()).as("there is room again").isEmpty();
+    assertThat(room.denialReason()).as("there is room again").isEmpty();
   }
 
   @Test

@@ -4,14 +4,14 @@ package io.rhizome.node.jobs;
 import java.util.List;
 
 /**
- * The estimate for a job's remaining items. Times are Unix milliseconds. Immutable.
+ * The forecast for a job's remaining items. Times are Unix milliseconds. Immutable.
  *
  * @param rest all remaining items, as planned
  * @param late true if they are not expected to have results by the job's time to finish by
  */
-public record Outlook(List<Choice> sites, Estimate rest, boolean late) {
+public record JobForecast(List<Choice> sites, Estimate rest, boolean late) {
   /** The outlook of a job that has ended or is not planned. */
-  public static final Outlook NONE = new Outlook(List.of(), Estimate.NONE, false);
+  public static final JobForecast NONE = new JobForecast(List.of(), Estimate.NONE, false);
 
   /**
    * The cost and time of some items.
@@ -33,7 +33,7 @@ public record Outlook(List<Choice> sites, Estimate rest, boolean late) {
   public record Choice(
       String site, String excluded, boolean needsModel, Estimate alone, Estimate planned) {}
 
-  public Outlook {
+  public JobForecast {
     sites = List.copyOf(sites);
   }
 }

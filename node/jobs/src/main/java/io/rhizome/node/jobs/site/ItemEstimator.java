@@ -22,7 +22,7 @@ import java.util.Optional;
  *
  * <p>A sample is scaled from the size of its items to that of the remaining ones.
  */
-record Measures(Bill bill, List<Quote> quotes, Tally tally) {
+record ItemEstimator(Bill bill, List<Quote> quotes, ItemCounts tally) {
   /** Stands in while nothing is known. It only ranks the sites for the job's first slice. */
   private static final double GUESSED_SECONDS = 1;
 

@@ -6,7 +6,7 @@ package io.rhizome.node.jobs.site;
  * the link all lower. It counts the bytes of the items, because their sizes differ. The time until
  * the first result does not count, and old observations fade. Time is passed in. Not thread-safe.
  */
-final class Pace {
+final class ResultRate {
   /** The expected rate weighs as much as an observation of this length. */
   private static final double EXPECTATION_SECONDS = 10;
 

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Enforces the journal's disk quota and the disk's free-space reserve. Counts stored jobs and files
  * that are still being received. Blocks on disk. Thread-safe.
  */
-public final class JournalRoom {
+public final class JournalQuota {
   /**
    * The overhead charged per job and per item. Every node keeps each job and slice in memory until
    * it expires, which takes about a sixtieth of the charge.
@@ -36,7 +36,7 @@ public final class JournalRoom {
    * @param maxBytes the total limit
    * @param incoming directories of files that are not jobs yet
    */
-  JournalRoom(long maxBytes, DiskReserve reserve, List<Path> incoming) {
+  JournalQuota(long maxBytes, DiskReserve reserve, List<Path> incoming) {
     this.maxBytes = maxBytes;
     this.reserve = reserve;
     this.incoming = List.copyOf(incoming);
@@ -80,7 +80,7 @@ public final class JournalRoom {
   }
 
   /** Returns why jobs must pause if the disk has no space for responses. */
-  public Optional<String> objection() {
+  public Optional<String> denialReason() {
     try {
       reserve.require(0);
       return Optional.empty();

@@ -16,12 +16,12 @@ import java.util.SortedSet;
  * Keeps the items of a job within this site if the site was chosen for its price, and has placement
  * bring the job's model here. Thread-safe; does not block.
  */
-final class KeptJobs implements StartConditions {
+final class SiteBoundJobs implements StartConditions {
   private final Offloader offloader;
   private final MeshMarket market;
   private final JobCopies copies;
 
-  KeptJobs(Offloader offloader, MeshMarket market, JobCopies copies) {
+  SiteBoundJobs(Offloader offloader, MeshMarket market, JobCopies copies) {
     this.offloader = offloader;
     this.market = market;
     this.copies = copies;
@@ -34,7 +34,7 @@ final class KeptJobs implements StartConditions {
     }
     SiteSurvey survey = market.survey(spec);
     return !survey.serving(market.home()).isEmpty()
-        || (survey.isCurrent() && copies.objection(survey.key().model()).isEmpty());
+        || (survey.isCurrent() && copies.denialReason(survey.key().model()).isEmpty());
   }
 
   @Override
