@@ -83,7 +83,6 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <ignite.version>2.17.0</ignite.version>
-    <jmh.version>1.37</jmh.version>
     <jqwik.version>1.10.1</jqwik.version>
     <junit.version>5.14.4</junit.version>
     <!-- The last whose classes run on protobuf 3. -->
@@ -461,11 +460,6 @@
         <groupId>org.apache.ignite</groupId>
         <artifactId>ignite-slf4j</artifactId>
         <version>${ignite.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>org.awaitility</groupId>

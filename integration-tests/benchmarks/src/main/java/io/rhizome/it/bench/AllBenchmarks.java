@@ -28,7 +28,7 @@ final class AllBenchmarks {
    * The benchmarks whose times come from timers and shaped links, in the order of their starts. The
    * first is the longest, and its first row needs the machine for itself.
    */
-  private static final List<String> MOSTLY_WAITING = List.of("wan", "gossip-real", "tiers");
+  private static final List<String> MOSTLY_WAITING = List.of("wan", "tiers");
 
   /** Starting nodes takes all the CPU, so the benchmarks that run side by side begin in turn. */
   static final Duration STAGGER = Duration.ofSeconds(90);

@@ -2,14 +2,12 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.fleet.FleetBench;
 import io.rhizome.it.bench.gossip.GossipBench;
 import io.rhizome.it.bench.hops.HopsBench;
 import io.rhizome.it.bench.hotpath.HopBench;
 import io.rhizome.it.bench.hotpath.RegressionBench;
-import io.rhizome.it.bench.hotpath.RestBench;
 import io.rhizome.it.bench.household.HouseholdBench;
 import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
@@ -77,11 +75,9 @@ public final class Bench {
         new HopBench(scale.quick()),
         new StartBench(scale.quick()),
         new IdleBench(scale),
-        new RestBench(scale.quick()),
         new RegressionBench(scale),
         new PolicyBench(scale.quick()),
         new GossipBench(scale),
-        new GossipRealBench(scale.quick()),
         new FaultsBench(scale),
         new RoutingBench(scale),
         new PlacementBench(scale),

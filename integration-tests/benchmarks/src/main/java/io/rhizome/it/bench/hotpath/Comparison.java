@@ -25,7 +25,7 @@ import java.util.function.ToDoubleFunction;
  */
 final class Comparison {
   /** Duration of one warm-up of a target. */
-  static final Duration WARM_UP = Duration.ofSeconds(1);
+  private static final Duration WARM_UP = Duration.ofSeconds(1);
 
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
@@ -228,7 +228,7 @@ final class Comparison {
   }
 
   /** Adds the median and the per-round values of every figure to {@code row}. */
-  static void putAll(Map<String, Object> row, List<Measured> rounds) {
+  private static void putAll(Map<String, Object> row, List<Measured> rounds) {
     put(row, rounds, "p50_us", Measured::p50Micros);
     put(row, rounds, "p99_us", Measured::p99Micros);
     put(row, rounds, "requests_per_s", Measured::perSecond);

@@ -12,12 +12,10 @@ import io.rhizome.it.bench.Benchmark;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.LoadClient;
 import io.rhizome.it.bench.Result;
-import io.rhizome.it.bench.decision.DecisionCosts;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -61,9 +59,7 @@ public final class HopBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    List<String> lines = new ArrayList<>();
-    lines.addAll(
-        """
+    return """
         The mesh has two nodes; node-1 holds the echo model. One closed-loop client sends 1 KB and
         600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections.
         The targets alternate:
@@ -81,11 +77,9 @@ public final class HopBench implements Benchmark {
         node-2, by node-1 behind it, and by the proxy.
         The ratios compare means over all rounds. The table shows medians.
         """
-            .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
-            .lines()
-            .toList());
-    lines.addAll(DecisionCosts.method());
-    return lines;
+        .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
+        .lines()
+        .toList();
   }
 
   @Override
@@ -139,12 +133,10 @@ public final class HopBench implements Benchmark {
     System.out.println();
     System.out.print(comparison.table());
     List<Figure> reported =
-        new ArrayList<>(
-            List.of(
-                Figure.reported("entry_bytes", allocatedBytes(hop, hop.pid())),
-                Figure.reported("holder_bytes", allocatedBytes(hop, direct.pid())),
-                Figure.reported("proxy_bytes", allocatedBytes(proxy, proxy.pid()))));
-    reported.addAll(DecisionCosts.measure(quick));
+        List.of(
+            Figure.reported("entry_bytes", allocatedBytes(hop, hop.pid())),
+            Figure.reported("holder_bytes", allocatedBytes(hop, direct.pid())),
+            Figure.reported("proxy_bytes", allocatedBytes(proxy, proxy.pid())));
     double base = comparison.mean(ONE_SMALL, direct, Comparison.Measured::p50Micros);
     double added = comparison.mean(ONE_SMALL, hop, Comparison.Measured::p50Micros) - base;
     double proxyAdded = comparison.mean(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;

@@ -33,13 +33,14 @@ enum HotPath {
     }
   },
 
-  REST(1, "8 REST requests with binary tensors in flight, as in `rest`") {
+  REST(1, "8 REST requests with binary tensors in flight") {
     @Override
     Workload prepare(Checkout checkout, LocalMesh mesh, Duration window)
         throws IOException, InterruptedException {
       mesh.pushDigits(1);
       HttpLoadClient client =
-          RestBench.http(mesh.node(1).httpPort(), Digits.read(checkout.digitsTest()).rawRequest(0));
+          HttpLoadClient.ofDigit(
+              mesh.node(1).httpPort(), Digits.read(checkout.digitsTest()).rawRequest(0));
       return new Workload(
           () -> Cost.of(client.run(8, LEAD_IN, window, () -> cpuSeconds(mesh))), () -> {});
     }

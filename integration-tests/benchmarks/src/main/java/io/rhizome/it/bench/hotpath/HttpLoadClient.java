@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.hotpath;
 
+import com.google.protobuf.ByteString;
+import io.rhizome.it.Digits;
 import io.rhizome.it.Load;
 import io.rhizome.it.bench.BenchEventLoops;
 import io.rhizome.it.bench.LoadClient;
 import io.rhizome.it.bench.Samples;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +43,7 @@ final class HttpLoadClient {
    *
    * @param headers header lines without line terminators; {@code Content-Length} is added
    */
-  HttpLoadClient(int port, String path, List<String> headers, byte[] body) {
+  private HttpLoadClient(int port, String path, List<String> headers, byte[] body) {
     this.port = port;
     StringBuilder head = new StringBuilder("POST " + path + " HTTP/1.1\r\nHost: localhost\r\n");
     headers.forEach(line -> head.append(line).append("\r\n"));
@@ -50,15 +53,20 @@ final class HttpLoadClient {
     System.arraycopy(body, 0, request, start.length, body.length);
   }
 
-  /**
-   * Sends one request and returns the response body.
-   *
-   * @throws IOException if the status is not 200
-   */
-  byte[] call() throws IOException {
-    try (Connection connection = new Connection()) {
-      return connection.call();
-    }
+  /** Returns a client that sends the request's image as a binary tensor. */
+  static HttpLoadClient ofDigit(int port, ModelInferRequest request) {
+    ByteString pixels = request.getRawInputContents(0);
+    String head =
+        "{\"inputs\":[{\"name\":\"pixels\",\"shape\":[1,1,8,8],\"datatype\":\"FP32\","
+            + "\"parameters\":{\"binary_data_size\":"
+            + pixels.size()
+            + "}}],\"outputs\":[{\"name\":\"logits\",\"parameters\":{\"binary_data\":true}}]}";
+    byte[] json = head.getBytes(StandardCharsets.UTF_8);
+    return new HttpLoadClient(
+        port,
+        "/v2/models/" + Digits.MODEL + "/infer",
+        List.of("Inference-Header-Content-Length: " + json.length),
+        ByteString.copyFrom(json).concat(pixels).toByteArray());
   }
 
   /**

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Measures the cost of the hot paths: a hop beside a plain {@code Proxy}, REST beside gRPC, and
- * this build beside the last release. Start reading at {@link
- * io.rhizome.it.bench.hotpath.HopBench}.
+ * Measures the cost of the hot paths: a hop beside a plain {@code Proxy}, and this build beside the
+ * last release. Start reading at {@link io.rhizome.it.bench.hotpath.HopBench}.
  */
 @NullMarked
 package io.rhizome.it.bench.hotpath;
