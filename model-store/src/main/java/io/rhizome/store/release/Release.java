@@ -9,8 +9,10 @@ import io.rhizome.store.TensorSpec;
 import java.lang.module.ModuleDescriptor;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -42,6 +44,8 @@ public record Release(
   private static final String FILE = "file:";
   private static final String EXECUTABLE = "x:";
   private static final int FILE_NAME_LENGTH = 16;
+  private static final Pattern MAIN_JAR =
+      Pattern.compile("rhizome-node-cli-([0-9].*?)(-SNAPSHOT)?\\.jar");
   private static final Pattern VERSION =
       Pattern.compile("[0-9]{1,9}(\\.[0-9]{1,9}){1,3}(-[A-Za-z0-9.]{0,15}[A-Za-z0-9])?");
   private static final Pattern PATH =
@@ -193,5 +197,11 @@ public record Release(
   @Override
   public String toString() {
     return "release " + version + " for " + platform;
+  }
+
+  /** Returns the version in the name of the program's main jar; empty for another file. */
+  public static Optional<String> versionOfJar(String name) {
+    Matcher matcher = MAIN_JAR.matcher(name);
+    return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
 }

@@ -23,6 +23,7 @@ import io.rhizome.node.cli.local.connect.ConnectCommand;
 import io.rhizome.node.cli.local.doctor.DoctorCommand;
 import io.rhizome.node.cli.local.doctor.LogsCommand;
 import io.rhizome.node.cli.local.doctor.RestartCommand;
+import io.rhizome.node.cli.local.drift.DriftSetCommand;
 import io.rhizome.node.cli.local.gpu.GpuCommand;
 import io.rhizome.node.cli.local.pod.PodCommand;
 import io.rhizome.node.cli.local.setup.ConfigCommand;
@@ -141,6 +142,7 @@ final class CommandTree {
           new Verb("model", "pin", PinCommand.class),
           new Verb("model", "unpin", UnpinCommand.class),
           new Verb("model", "explain", ExplainCommand.class),
+          new Verb("drift", "set", DriftSetCommand.class),
           new Verb("policy", "ls", GetCommand.class),
           new Verb("policy", "apply", ApplyCommand.class),
           new Verb("policy", "diff", DiffCommand.class),

@@ -4,7 +4,6 @@ package io.rhizome.node.cli.access;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.mesh.discovery.OwnAddress;
 import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ record TokenSeeds(List<NodeInfo> nodes) {
     if (node.getRelaysCount() > 0) {
       return Reach.OWN_SITE;
     }
-    return OwnAddress.isPrivate(host) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
+    return MemberAddresses.isPrivate(host) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
   }
 
   private static String describeAddresses(NodeInfo node) {

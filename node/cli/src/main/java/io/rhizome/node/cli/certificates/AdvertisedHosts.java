@@ -4,7 +4,6 @@ package io.rhizome.node.cli.certificates;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.mesh.discovery.OwnAddress;
 import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.Collection;
@@ -36,7 +35,7 @@ final class AdvertisedHosts {
     return Stream.concat(
             main(node).filter(host -> HostNames.comparable(host).isPresent()),
             further(node)
-                .filter(OwnAddress::isPrivate)
+                .filter(MemberAddresses::isPrivate)
                 .filter(host -> announcers.getOrDefault(host, 0L) <= 1))
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }

@@ -2,11 +2,11 @@
 package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.CertificateExpiry;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
-import io.rhizome.node.mesh.identity.PortCertificate;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.certificates.NodeCertificate;
@@ -94,7 +94,7 @@ final class DueCertificates {
           authority
               .filter(present -> !present.equals(certificate.getIssuerX500Principal()))
               .isPresent();
-      if (ofOldAuthority ? up.contains(id.toString()) : PortCertificate.isDue(certificate, now)) {
+      if (ofOldAuthority ? up.contains(id.toString()) : CertificateExpiry.isDue(certificate, now)) {
         due.add(id);
       }
     }

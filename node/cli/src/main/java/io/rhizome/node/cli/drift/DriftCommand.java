@@ -8,5 +8,5 @@ import picocli.CommandLine.Command;
 @Command(
     name = "drift",
     description = "See whether the inputs and outputs of models have changed.",
-    subcommands = {DriftShowCommand.class, DriftSetCommand.class, DriftResetCommand.class})
+    subcommands = {DriftShowCommand.class, DriftResetCommand.class})
 public final class DriftCommand extends CommandGroup {}

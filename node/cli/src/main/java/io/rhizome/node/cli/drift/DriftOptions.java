@@ -18,8 +18,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that all commands about drift have, and the printing of their answers. */
-final class DriftOptions {
-  @Mixin NodeOption node = new NodeOption();
+public final class DriftOptions {
+  public @Mixin NodeOption node = new NodeOption();
 
   @Option(names = "--site", paramLabel = "SITE", description = "Only this site (default: all).")
   @Nullable String site;
@@ -28,7 +28,8 @@ final class DriftOptions {
   boolean json;
 
   /** Sends a change and prints its outcome. Returns 1 if it changed nothing, or missed a site. */
-  int send(NodeClient client, ReferenceChange.Builder change, PrintWriter out) throws IOException {
+  public int send(NodeClient client, ReferenceChange.Builder change, PrintWriter out)
+      throws IOException {
     Optional.ofNullable(site).ifPresent(change::setSite);
     DriftAnswer answer = client.driftWithProof(node.operator.load()).setReference(change.build());
     print(answer, "no reference of model '%s' was changed".formatted(change.getModel()), out);

@@ -3,7 +3,6 @@ package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.node.base.error.RefusedException;
-import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.serving.api.json.BatchLine;
@@ -50,8 +49,7 @@ record JobLines(String name, Path path, boolean temporary) implements JobInput {
   private final class Lines implements Items {
     private final InputStream in;
     private final int first;
-    private final JsonLines<ConfigException> lines =
-        new JsonLines<>(this::add, LIMIT, CallMemory.hold());
+    private final JsonLines<ConfigException> lines = new JsonLines<>(this::add, LIMIT);
 
     /** The requests of the last block that was read. */
     private final Queue<ModelInferRequest> requests = new ArrayDeque<>();

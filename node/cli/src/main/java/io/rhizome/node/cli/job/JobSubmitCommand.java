@@ -16,10 +16,10 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
@@ -264,9 +264,9 @@ final class JobSubmitCommand implements Callable<Integer> {
               .getConfig();
       return new ModelColumns(
           Json.MAPPER.readValue(
-              parameter(config, ServedModels.COLUMNS, "[]"), new TypeReference<List<String>>() {}),
+              parameter(config, MetadataNames.COLUMNS, "[]"), new TypeReference<List<String>>() {}),
           categories(config),
-          config.containsParameters(ServedModels.PREPROCESS));
+          config.containsParameters(MetadataNames.PREPROCESS));
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           "the model's parameter 'columns' is not a JSON list; pass --columns", e);
@@ -282,7 +282,7 @@ final class JobSubmitCommand implements Callable<Integer> {
   private static Map<String, Set<String>> categories(ModelConfig config) {
     try {
       return Json.MAPPER.readValue(
-          parameter(config, ServedModels.CATEGORIES, "{}"),
+          parameter(config, MetadataNames.CATEGORIES, "{}"),
           new TypeReference<Map<String, Set<String>>>() {});
     } catch (JsonProcessingException usersOwnParameter) {
       return Map.of();

@@ -4,10 +4,10 @@ package io.rhizome.node.cli.job;
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.MediaRequest;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
-import io.rhizome.node.serving.api.openai.TextGeneration;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +37,7 @@ record JobTexts(
     return model.getInputsList().stream()
         .filter(input -> input.getDatatype().equals("BYTES") && !MEDIA.contains(input.getName()))
         .filter(
-            input -> model.getInputsCount() == 1 || input.getName().equals(TextGeneration.PROMPT))
+            input -> model.getInputsCount() == 1 || input.getName().equals(MetadataNames.PROMPT))
         .findFirst();
   }
 

@@ -5,7 +5,6 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;
@@ -112,7 +111,8 @@ public final class EventsCommand implements Callable<Integer> {
         .findFirst()
         .map(
             event ->
-                ReportText.minute(event.getTimeMillis() - Minutes.MILLIS, zone).replace(' ', 'T'))
+                ReportText.minute(event.getTimeMillis() - ReportText.MINUTE_MILLIS, zone)
+                    .replace(' ', 'T'))
         .ifPresent(
             since ->
                 out.printf(

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.mesh;
 
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
@@ -83,8 +82,9 @@ record ReportTables(PrintWriter out, ZoneId zone) {
   private static List<String> siteRow(Report site, ReportAnswer answer) {
     ModelReport all = ReportSum.allModels(site);
     // The last minute of a live answer has not ended.
-    long restMillis = Math.floorMod(-answer.getToMillis(), Minutes.MILLIS);
-    double seconds = Math.max(1_000, site.getReportedMinutes() * Minutes.MILLIS - restMillis) / 1e3;
+    long restMillis = Math.floorMod(-answer.getToMillis(), ReportText.MINUTE_MILLIS);
+    double seconds =
+        Math.max(1_000, site.getReportedMinutes() * ReportText.MINUTE_MILLIS - restMillis) / 1e3;
     return List.of(
         site.getSite(),
         site.getRegion(),
@@ -136,7 +136,7 @@ record ReportTables(PrintWriter out, ZoneId zone) {
   private List<String> stepRow(Report step) {
     ModelReport all = ReportSum.allModels(step);
     return List.of(
-        ReportText.minute(step.getMinute() * Minutes.MILLIS, zone),
+        ReportText.minute(step.getMinute() * ReportText.MINUTE_MILLIS, zone),
         Long.toString(ReportText.requests(all)),
         ReportText.p50(all.getLatency()),
         ReportText.p99(all.getLatency()),
@@ -177,7 +177,10 @@ record ReportTables(PrintWriter out, ZoneId zone) {
 
   private List<String> failureRow(FailureRun run) {
     return List.of(
-        ReportText.span(run.fromMinute * Minutes.MILLIS, run.toMinute * Minutes.MILLIS, zone),
+        ReportText.span(
+            run.fromMinute * ReportText.MINUTE_MILLIS,
+            run.toMinute * ReportText.MINUTE_MILLIS,
+            zone),
         run.site,
         run.model,
         ReportText.reasons(run.reasons));

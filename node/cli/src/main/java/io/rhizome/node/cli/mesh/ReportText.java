@@ -15,6 +15,9 @@ import java.util.stream.Collectors;
 
 /** Formats the figures and times of reports. */
 final class ReportText {
+  /** Reports count time in minutes since the epoch. */
+  static final long MINUTE_MILLIS = 60_000;
+
   private static final DateTimeFormatter MINUTE =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm", Locale.ROOT);
   private static final int DATE_CHARS = "yyyy-MM-dd ".length();

@@ -8,10 +8,8 @@ import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.InputException;
 import io.rhizome.v1.NodeInfo;
@@ -22,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -141,13 +138,8 @@ public final class NodeOption {
    * owner may pause it and choose its engines, and lets the rest of the command sign with that.
    */
   public Identity loadOperatorOrOwner() throws IOException {
-    Optional<Path> settings = OtherNodes.ofThisUser().owned();
-    if (operator.chosen().isEmpty() && !Files.exists(operator.file()) && settings.isPresent()) {
-      NodeConfig config = NodeConfig.load(settings.get(), System.getenv(), new TreeMap<>());
-      operator.signWith(
-          Identity.load(
-              config.data().resolve("identity/node.key"),
-              NodeSealing.key(config, System.getenv())));
+    if (operator.chosen().isEmpty() && !Files.exists(operator.file())) {
+      OtherNodes.ofThisUser().loadOwnerKey().ifPresent(operator::signWith);
     }
     return operator.load();
   }

@@ -2,6 +2,8 @@
 package io.rhizome.node.cli.options;
 
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -10,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -65,6 +68,18 @@ public record OtherNodes(UserMesh mesh, Path services, Map<String, String> envir
                 service()
                     .map(directory -> directory.resolve(NodeConfig.FILE))
                     .filter(Files::isReadable));
+  }
+
+  /** Returns the key of the node that this user owns, if there is one. */
+  Optional<Identity> loadOwnerKey() throws IOException {
+    Optional<Path> settings = owned();
+    if (settings.isEmpty()) {
+      return Optional.empty();
+    }
+    NodeConfig config = NodeConfig.load(settings.get(), environment, new TreeMap<>());
+    return Optional.of(
+        Identity.load(
+            config.data().resolve("identity/node.key"), NodeSealing.key(config, environment)));
   }
 
   private Optional<Path> remembered() {

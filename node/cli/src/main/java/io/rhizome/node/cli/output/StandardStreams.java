@@ -3,7 +3,6 @@ package io.rhizome.node.cli.output;
 
 import com.sun.jna.Function;
 import com.sun.jna.Pointer;
-import io.rhizome.node.executor.devices.HostSystem;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -34,7 +33,7 @@ public final class StandardStreams {
   }
 
   private static PrintWriter open(PrintStream stream, int device) {
-    if (HostSystem.WINDOWS) {
+    if (System.getProperty("os.name").startsWith("Windows")) {
       try {
         Pointer handle =
             Function.getFunction("kernel32", "GetStdHandle").invokePointer(new Object[] {device});

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.upgrade;
 
-import io.rhizome.node.daemon.upgrade.Program;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
 import io.rhizome.store.platform.DirectoryEntries;
@@ -138,7 +137,7 @@ final class Packages implements AutoCloseable {
 
   private static Optional<String> versionOf(String path) {
     return path.startsWith("lib/")
-        ? Program.versionOfJar(path.substring("lib/".length()))
+        ? Release.versionOfJar(path.substring("lib/".length()))
         : Optional.empty();
   }
 

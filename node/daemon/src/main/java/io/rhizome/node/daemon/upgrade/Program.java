@@ -6,9 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -24,19 +21,10 @@ public record Program(Path installation, Path running) {
   /** The exit status of a release on trial that does not load the models of the one before. */
   public static final int MODELS_LOST = 76;
 
-  private static final Pattern MAIN_JAR =
-      Pattern.compile("rhizome-node-cli-([0-9].*?)(-SNAPSHOT)?\\.jar");
-
-  /** Returns the version in the name of the program's main jar; empty for another file. */
-  public static Optional<String> versionOfJar(String name) {
-    Matcher matcher = MAIN_JAR.matcher(name);
-    return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
-  }
-
   /** Returns the version of the program in a directory. Blocks. */
   public static String versionIn(Path home) throws IOException {
     try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
-      return jars.flatMap(jar -> versionOfJar(String.valueOf(jar.getFileName())).stream())
+      return jars.flatMap(jar -> Release.versionOfJar(String.valueOf(jar.getFileName())).stream())
           .max(Release::compareVersions)
           .orElseThrow(
               () ->

@@ -8,6 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.mesh.paths.MemberAddresses;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -85,7 +86,7 @@ public final class LanDiscovery implements AutoCloseable {
     boolean wanted =
         switch (config.discover()) {
           case AUTO ->
-              OwnAddress.isPrivate(host)
+              MemberAddresses.isPrivate(host)
                   && (hasPeers || !config.api().onLoopback() || !config.http().onLoopback());
           case MDNS -> true;
           case NONE -> false;

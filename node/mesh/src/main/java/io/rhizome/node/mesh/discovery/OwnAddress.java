@@ -211,7 +211,8 @@ public final class OwnAddress implements AutoCloseable {
 
   /** Returns an address of the local network in place of a VPN's private one. */
   private InetAddress preferLocal(InetAddress address) {
-    return kinds.get(address) == Interfaces.Kind.TUNNEL && (isPrivate(address) || isShared(address))
+    return kinds.get(address) == Interfaces.Kind.TUNNEL
+            && (MemberAddresses.isPrivate(address) || MemberAddresses.isShared(address))
         ? bestFirst(Interfaces.Kind.WIRELESS)
             .filter(other -> other.getClass().equals(address.getClass()))
             .findFirst()
@@ -259,26 +260,7 @@ public final class OwnAddress implements AutoCloseable {
         .min(
             Comparator.comparing(
                     (InetAddress address) -> kinds.getOrDefault(address, Interfaces.Kind.WIRED))
-                .thenComparing(address -> !isPrivate(address)));
-  }
-
-  /** Returns whether a host is an address that the Internet does not route. */
-  public static boolean isPrivate(String host) {
-    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-    return literal != null
-        && (isPrivate(literal) || literal.isLinkLocalAddress() || isShared(literal));
-  }
-
-  /** 100.64.0.0/10 of RFC 6598, which carriers' NATs and some VPNs use. */
-  private static boolean isShared(InetAddress address) {
-    byte[] bytes = address.getAddress();
-    return address instanceof Inet4Address && bytes[0] == 100 && (bytes[1] & 0xc0) == 64;
-  }
-
-  /** RFC 1918, or a unique local address, RFC 4193. */
-  private static boolean isPrivate(InetAddress address) {
-    return address.isSiteLocalAddress()
-        || (!(address instanceof Inet4Address) && (address.getAddress()[0] & 0xfe) == 0xfc);
+                .thenComparing(address -> !MemberAddresses.isPrivate(address)));
   }
 
   @Override

@@ -123,7 +123,7 @@ public final class PeerAddresses {
             Comparator.comparing(
                     (Sighting peer) ->
                         !siteOf(peer).equals(site)
-                            && OwnAddress.isPrivate(peer.state().mesh().host()))
+                            && MemberAddresses.isPrivate(peer.state().mesh().host()))
                 .thenComparingLong(peer -> peer.id().prefix() ^ self.prefix()))
         .flatMap(peer -> MemberAddresses.mesh(peer.state()).stream())
         .distinct()

@@ -6,6 +6,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.keys.CertificateExpiry;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
@@ -77,7 +78,7 @@ public final class OwnCertificate implements PortCertificate.Source {
     Optional<HostTerms> series = HostTerms.of(certificate);
     held = series.map(HeldTerm::firstOf).orElse(null);
     scope = series.map(HostTerms::authority).flatMap(NameScope::in).orElse(null);
-    lastDay = PortCertificate.lastDay(certificate);
+    lastDay = CertificateExpiry.lastDay(certificate);
     issued = certificate;
     terms =
         Renewals.of(certificate)
@@ -258,7 +259,7 @@ public final class OwnCertificate implements PortCertificate.Source {
         || (held != null
             && last != null
             && trustedTime()
-                .filter(now -> now.isAfter(last.minus(PortCertificate.WARNED_BEFORE)))
+                .filter(now -> now.isAfter(last.minus(CertificateExpiry.WARNED_BEFORE)))
                 .isPresent());
   }
 

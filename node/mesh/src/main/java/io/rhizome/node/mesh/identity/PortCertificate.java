@@ -4,16 +4,14 @@ package io.rhizome.node.mesh.identity;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.keys.CertificateExpiry;
 import io.rhizome.node.keys.DiskSeal;
-import io.rhizome.node.keys.HostTerms;
-import io.rhizome.node.keys.Renewals;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PortCertificate implements Supplier<ShownCertificates> {
   private static final Logger log = LoggerFactory.getLogger(PortCertificate.class);
-  static final Duration WARNED_BEFORE = Duration.ofDays(60);
 
   private final Source source;
   private volatile ShownCertificates current;
@@ -117,18 +114,6 @@ public final class PortCertificate implements Supplier<ShownCertificates> {
     }
   }
 
-  /** The time when a certificate expires, or the last of the renewals that it carries. */
-  static Instant lastDay(X509Certificate certificate) {
-    Instant last =
-        Renewals.of(certificate).map(Renewals::until).orElse(certificate.getNotAfter().toInstant());
-    return HostTerms.of(certificate).map(HostTerms::until).filter(last::isAfter).orElse(last);
-  }
-
-  /** Returns whether a certificate and its renewals expire within 60 days, or have expired. */
-  public static boolean isDue(X509Certificate certificate, Instant time) {
-    return !time.isBefore(lastDay(certificate).minus(WARNED_BEFORE));
-  }
-
   /** The time when the certificate expires that a client sees at the node's address. */
   public Instant shownUntil() {
     return ((X509Certificate) current.usual().getCertificate()).getNotAfter().toInstant();
@@ -142,7 +127,7 @@ public final class PortCertificate implements Supplier<ShownCertificates> {
   /** A problem if the certificate expires soon or has expired. */
   public Optional<Problem> expiryProblem(Instant time) {
     Instant until = until();
-    if (time.isBefore(until.minus(WARNED_BEFORE))) {
+    if (time.isBefore(until.minus(CertificateExpiry.WARNED_BEFORE))) {
       return Optional.empty();
     }
     boolean valid = time.isBefore(until);

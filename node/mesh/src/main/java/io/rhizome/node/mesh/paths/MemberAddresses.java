@@ -4,6 +4,7 @@ package io.rhizome.node.mesh.paths;
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -63,5 +64,24 @@ public final class MemberAddresses {
             .distinct()
             .map(host -> new Endpoint(host, advertised.port()))
             .toList();
+  }
+
+  /** Returns whether a host is an address that the Internet does not route. */
+  public static boolean isPrivate(String host) {
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+    return literal != null
+        && (isPrivate(literal) || literal.isLinkLocalAddress() || isShared(literal));
+  }
+
+  /** 100.64.0.0/10 of RFC 6598, which carriers' NATs and some VPNs use. */
+  public static boolean isShared(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    return address instanceof Inet4Address && bytes[0] == 100 && (bytes[1] & 0xc0) == 64;
+  }
+
+  /** RFC 1918, or a unique local address, RFC 4193. */
+  public static boolean isPrivate(InetAddress address) {
+    return address.isSiteLocalAddress()
+        || (!(address instanceof Inet4Address) && (address.getAddress()[0] & 0xfe) == 0xfc);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.paths.MemberAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -69,8 +70,8 @@ class OwnAddressTest {
 
   @Test
   void countsTheAddressesOfCarriersAsPrivate() {
-    assertThat(List.of("100.64.0.1", "100.127.255.1")).allMatch(OwnAddress::isPrivate);
-    assertThat(List.of("100.63.0.1", "100.128.0.1")).noneMatch(OwnAddress::isPrivate);
+    assertThat(List.of("100.64.0.1", "100.127.255.1")).allMatch(MemberAddresses::isPrivate);
+    assertThat(List.of("100.63.0.1", "100.128.0.1")).noneMatch(MemberAddresses::isPrivate);
   }
 
   @Test

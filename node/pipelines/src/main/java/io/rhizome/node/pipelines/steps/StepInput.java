@@ -9,12 +9,12 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import io.rhizome.node.serving.api.json.InferRequestReader;
-import io.rhizome.node.serving.api.openai.TextGeneration;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -52,13 +52,12 @@ public sealed interface StepInput {
       List<TensorMetadata> inputs = model.getInputsList();
       if (inputs.isEmpty()
           || (fields.isEmpty()
-              && inputs.stream()
-                  .anyMatch(input -> input.getName().equals(TextGeneration.PROMPT)))) {
+              && inputs.stream().anyMatch(input -> input.getName().equals(MetadataNames.PROMPT)))) {
         // A language model declares no inputs, or in Triton a prompt and several optional ones.
         inputs =
             List.of(
                 TensorMetadata.newBuilder()
-                    .setName(TextGeneration.PROMPT)
+                    .setName(MetadataNames.PROMPT)
                     .setDatatype("BYTES")
                     .addShape(1)
                     .build());

@@ -12,7 +12,6 @@ import io.rhizome.mesh.v1.CertifyResponse;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.mesh.discovery.OwnAddress;
 import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.text.ConfigException;
@@ -83,7 +82,7 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
             .toList();
     return hosts.stream()
         .limit(MAX_HOSTS)
-        .filter(OwnAddress::isPrivate)
+        .filter(MemberAddresses::isPrivate)
         .filter(
             host ->
                 ofOthers.stream()

@@ -15,6 +15,7 @@ import io.rhizome.node.models.store.ReadyModels;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.DataType;
 import io.rhizome.node.protocol.inference.InferParameter;
@@ -58,18 +59,6 @@ import java.util.stream.Stream;
 public final class ServedModels {
   /** The output that a pipeline adds to those of its first step. */
   public static final String PIPELINE_RESULT = "pipeline_result";
-
-  /** The parameter with the names of an input matrix's columns, as a JSON list. */
-  public static final String COLUMNS = "columns";
-
-  /** The parameter with a classifier's labels in the order of its probabilities, as a JSON list. */
-  public static final String CLASSES = "classes";
-
-  /** The parameter with the known texts of each column that also takes others, as a JSON object. */
-  public static final String CATEGORIES = "categories";
-
-  /** The parameter of a model that takes image files, with the steps that make its tensor. */
-  public static final String PREPROCESS = "preprocess";
 
   private static final List<String> EXTENSIONS =
       List.of(
@@ -285,14 +274,15 @@ public final class ServedModels {
     versions.forEach(v -> metadata.addVersions(Long.toString(v)));
     manifest.clientInputs().forEach(spec -> metadata.addInputs(describe(spec)));
     manifest.clientOutputs().forEach(spec -> metadata.addOutputs(describe(spec)));
-    String classes = manifest.parameters().get(CLASSES);
+    String classes = manifest.parameters().get(MetadataNames.CLASSES);
     if (classes != null && TableSchema.isIn(manifest)) {
       metadata
           .getOutputsBuilderList()
           .forEach(
               output ->
                   output.putParameters(
-                      CLASSES, InferParameter.newBuilder().setStringParam(classes).build()));
+                      MetadataNames.CLASSES,
+                      InferParameter.newBuilder().setStringParam(classes).build()));
     }
     return metadata.build();
   }
@@ -330,7 +320,8 @@ public final class ServedModels {
                 ModelParameter.newBuilder()
                     .setStringValue(models.describeBatching(manifest))
                     .build());
-    for (String name : List.of(COLUMNS, CLASSES, CATEGORIES)) {
+    for (String name :
+        List.of(MetadataNames.COLUMNS, MetadataNames.CLASSES, MetadataNames.CATEGORIES)) {
       String list = manifest.parameters().get(name);
       if (list != null) {
         config.putParameters(name, ModelParameter.newBuilder().setStringValue(list).build());
@@ -339,7 +330,8 @@ public final class ServedModels {
     if (manifest.task() == null && !manifest.preprocess().isEmpty()) {
       String steps =
           manifest.preprocess().stream().map(Object::toString).collect(Collectors.joining(" "));
-      config.putParameters(PREPROCESS, ModelParameter.newBuilder().setStringValue(steps).build());
+      config.putParameters(
+          MetadataNames.PREPROCESS, ModelParameter.newBuilder().setStringValue(steps).build());
     }
     for (TensorSpec spec : manifest.clientInputs()) {
       config.addInput(

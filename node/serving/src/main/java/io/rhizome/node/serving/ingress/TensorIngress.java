@@ -10,6 +10,7 @@ import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.names.TrialRequest;
 import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.json.AttachedModel;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The way of one request of the Open Inference Protocol, to any kind of model: see {@link #run}.
  */
 final class TensorIngress {
-  private static final ByteString PROMPT = ByteString.copyFromUtf8(TextGeneration.PROMPT);
+  private static final ByteString PROMPT = ByteString.copyFromUtf8(MetadataNames.PROMPT);
   private static final byte[] NOT_ENCODED = {};
 
   private final Ingress.Dependencies parts;

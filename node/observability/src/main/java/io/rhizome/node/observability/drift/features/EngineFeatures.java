@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.observability.reports.drift.FeatureSums;
-import io.rhizome.node.serving.api.openai.TextGeneration;
+import io.rhizome.node.protocol.MetadataNames;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class EngineFeatures {
 
   /** Adds the last message of a conversation, or the prompt. */
   public static void addRequest(byte[] body, FeatureSums sums) throws IOException {
-    addText(TextGeneration.PROMPT, textOf(JSON.readTree(body), PROMPT_FIELDS), sums);
+    addText(MetadataNames.PROMPT, textOf(JSON.readTree(body), PROMPT_FIELDS), sums);
   }
 
   /** Adds the text or the first embedding of an answer, which is JSON, events or lines of JSON. */

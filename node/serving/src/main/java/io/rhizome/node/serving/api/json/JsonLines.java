@@ -3,6 +3,7 @@ package io.rhizome.node.serving.api.json;
 
 import com.google.common.primitives.Bytes;
 import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.TextReader;
@@ -73,6 +74,14 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     public synchronized int available() {
       return 0;
     }
+  }
+
+  /**
+   * Creates a splitter for lines up to {@code limit}, whose memory counts for the current call, if
+   * any.
+   */
+  public JsonLines(LineConsumer<E> line, SizeLimit limit) {
+    this(line, limit, CallMemory.hold());
   }
 
   /** Creates a splitter for lines up to {@code limit}; {@code hold} accounts for the memory. */

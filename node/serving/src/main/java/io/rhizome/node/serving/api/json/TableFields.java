@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.executor.tables.TableColumn;
 import io.rhizome.node.executor.tables.TableSchema;
-import io.rhizome.node.serving.api.ServedModels;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -56,9 +56,9 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
     }
     Map<String, String> parameters = new TreeMap<>();
     parameters.put(PARAMETER, table.toString());
-    parameters.put(ServedModels.CATEGORIES, categories(schema));
-    parameters.put(ServedModels.COLUMNS, JSON.writeValueAsString(names));
-    parameters.put(ServedModels.CLASSES, JSON.writeValueAsString(schema.classes()));
+    parameters.put(MetadataNames.CATEGORIES, categories(schema));
+    parameters.put(MetadataNames.COLUMNS, JSON.writeValueAsString(names));
+    parameters.put(MetadataNames.CLASSES, JSON.writeValueAsString(schema.classes()));
     parameters
         .values()
         .removeIf(
@@ -90,7 +90,7 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
       return null;
     }
     Map<String, Integer> columns = new LinkedHashMap<>();
-    parse(parameters, ServedModels.COLUMNS)
+    parse(parameters, MetadataNames.COLUMNS)
         .forEach(name -> columns.putIfAbsent(name.asText(), columns.size()));
     return new TableFields(columns, texts(table.path("words")), texts(table.path("unused")));
   }
@@ -99,7 +99,7 @@ public record TableFields(Map<String, Integer> columns, Set<String> words, Set<S
   public static ObjectNode describe(ObjectNode metadata, Map<String, String> parameters) {
     // Only gRPC has the classes on its tensors.
     metadata.findParents("datatype").forEach(tensor -> ((ObjectNode) tensor).remove("parameters"));
-    for (String name : List.of(ServedModels.COLUMNS, ServedModels.CLASSES)) {
+    for (String name : List.of(MetadataNames.COLUMNS, MetadataNames.CLASSES)) {
       if (parameters.containsKey(PARAMETER) && parse(parameters, name) instanceof ArrayNode list) {
         metadata.withObjectProperty("parameters").set(name, list);
       }

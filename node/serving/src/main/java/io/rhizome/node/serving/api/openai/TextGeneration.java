@@ -13,6 +13,7 @@ import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.MetadataNames;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
@@ -47,13 +48,11 @@ public record TextGeneration(String id, boolean streamed, ByteString prefix) {
   /** The path of the engine's API. */
   static final String PATH = "/v1/completions";
 
-  /** The name of the input with the prompt. */
-  public static final String PROMPT = "text_input";
-
   private static final String STREAM = "stream";
   private static final String SAMPLING = "sampling_parameters";
   private static final String EXCLUDE_PROMPT = "exclude_input_in_output";
-  private static final List<String> INPUTS = List.of(PROMPT, STREAM, SAMPLING, EXCLUDE_PROMPT);
+  private static final List<String> INPUTS =
+      List.of(MetadataNames.PROMPT, STREAM, SAMPLING, EXCLUDE_PROMPT);
   private static final int MAX_SAMPLING_CHARACTERS = 64 << 10;
   private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
 
@@ -96,9 +95,10 @@ public record TextGeneration(String id, boolean streamed, ByteString prefix) {
       }
       inputs.put(input.name(), input);
     }
-    Tensor promptInput = inputs.get(PROMPT);
+    Tensor promptInput = inputs.get(MetadataNames.PROMPT);
     if (promptInput == null) {
-      throw new MalformedException("input '" + PROMPT + "' is missing; it takes the prompt");
+      throw new MalformedException(
+          "input '" + MetadataNames.PROMPT + "' is missing; it takes the prompt");
     }
     ByteString prompt = text(promptInput);
     Tensor sampling = inputs.get(SAMPLING);

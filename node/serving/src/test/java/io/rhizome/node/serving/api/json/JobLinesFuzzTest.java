@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rhizome.node.base.error.RefusedException;
-import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
@@ -55,7 +54,7 @@ class JobLinesFuzzTest {
           }
           items.add(BatchLine.of(BatchLine.read(line).request()));
         };
-    try (JsonLines<RuntimeException> lines = new JsonLines<>(consumer, LIMIT, CallMemory.hold())) {
+    try (JsonLines<RuntimeException> lines = new JsonLines<>(consumer, LIMIT)) {
       for (byte[] chunk : chunks) {
         lines.feed(chunk);
       }

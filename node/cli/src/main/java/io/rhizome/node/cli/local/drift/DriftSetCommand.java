@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.drift;
+package io.rhizome.node.cli.local.drift;
 
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.drift.DriftOptions;
 import io.rhizome.node.cli.job.JobInputs;
 import io.rhizome.node.observability.drift.features.TensorFeatures;
 import io.rhizome.node.observability.reports.drift.DriftDetector;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Spec;
     name = "set",
     description =
         "Take a model's reference from a file. Only its summary is sent, unless --outputs is given.")
-final class DriftSetCommand implements Callable<Integer> {
+public final class DriftSetCommand implements Callable<Integer> {
   private static final int MIN_ITEMS = 100;
   private static final int MAX_RUNS = 2_000;
   private static final long CALL_SECONDS = 300;
