@@ -156,13 +156,7 @@ public record Explanation(
     Optional<Holder> next =
         holders.stream().filter(holder -> !holder.excluded() && !holder.chosen()).findFirst();
     if (!refused && next.isPresent()) {
-      long more = next.get().estimate().totalNanos() - chosenNanos;
-      changes.add(
-          new Change(
-              next.get().node().id(),
-              more > 0
-                  ? "if the chosen node took " + millis(more) + " longer"
-                  : "if it were less busy; its estimate is no higher"));
+      changes.add(new Change(next.get().node().id(), condition(decision, next.get(), chosenNanos)));
     }
     for (Holder holder : holders) {
       if (holder.excluded()
@@ -173,6 +167,25 @@ public record Explanation(
       }
     }
     return changes;
+  }
+
+  /** Returns what keeps a candidate from being chosen. Times and loads count only if they did. */
+  private static String condition(RouteDecision decision, Holder holder, long chosenNanos) {
+    Optional<Considered> considered =
+        decision.considered().stream()
+            .filter(each -> each.node().equals(holder.node().id()))
+            .findFirst();
+    if (considered.isEmpty()) {
+      return "only if the router looked at it";
+    }
+    long more = holder.estimate().totalNanos() - chosenNanos;
+    boolean byRule = considered.get().byRule();
+    if (!byRule && more > 0) {
+      return "if the chosen node took " + millis(more) + " longer";
+    }
+    return !byRule && holder.node().load().inFlight() > 0
+        ? "if it were less busy; its estimate is no higher"
+        : "but for this verdict: " + holder.verdict();
   }
 
   private static String millis(long nanos) {

@@ -79,6 +79,12 @@ public record RouteDecision(
    * @param node the node's id
    * @param estimate the estimated latency on that node
    * @param verdict a short phrase, such as {@code chosen}, {@code slower} or {@code visited}
+   * @param byRule true if a rule decided against the node, whatever its time and load
    */
-  public record Considered(NodeId node, Estimate estimate, String verdict) {}
+  public record Considered(NodeId node, Estimate estimate, String verdict, boolean byRule) {
+    /** Creates the verdict on a node whose time or load decided. */
+    public Considered(NodeId node, Estimate estimate, String verdict) {
+      this(node, estimate, verdict, false);
+    }
+  }
 }

@@ -280,7 +280,10 @@ public final class FirstFinish implements Router {
   private static RouteDecision.Considered considered(Request request, Choice choice, Choice best) {
     NodeView node = choice.engine().node();
     return new RouteDecision.Considered(
-        node.id(), node.estimate(request.bytes()), verdict(choice, best));
+        node.id(),
+        node.estimate(request.bytes()),
+        verdict(choice, best),
+        choice.rank() != best.rank());
   }
 
   private static String verdict(Choice choice, Choice best) {

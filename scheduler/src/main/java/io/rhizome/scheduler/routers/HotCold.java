@@ -140,7 +140,8 @@ public final class HotCold implements Router {
         String ifSooner = outweighed ? SMALL_GAIN : "busier";
         String verdict = node.load().pressure() > hot ? "hot" : sooner ? ifSooner : "slower";
         boolean passedOver = freeHere && isUnmeasuredPeer(node, view.self());
-        others.add(new Considered(node.id(), estimates[i], passedOver ? UNMEASURED : verdict));
+        others.add(
+            new Considered(node.id(), estimates[i], passedOver ? UNMEASURED : verdict, passedOver));
       }
     }
     NodeView winner = shortlist.get(best);

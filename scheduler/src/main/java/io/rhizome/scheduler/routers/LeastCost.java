@@ -41,17 +41,21 @@ final class LeastCost {
         least = costs;
       }
     }
-    return candidates.choose(best, others(candidates, drawn, best, verdict));
+    return candidates.choose(best, others(candidates, drawn, best, verdict, false));
   }
 
   /** Lists the nodes that were not chosen, with the given verdict. */
   static List<Considered> others(
-      Candidates candidates, List<NodeView> drawn, NodeView chosen, String verdict) {
+      Candidates candidates,
+      List<NodeView> drawn,
+      NodeView chosen,
+      String verdict,
+      boolean byRule) {
     List<Considered> others = new ArrayList<>(drawn.size());
     long bytes = candidates.request().bytes();
     for (NodeView node : drawn) {
       if (!node.id().equals(chosen.id())) {
-        others.add(new Considered(node.id(), node.estimate(bytes), verdict));
+        others.add(new Considered(node.id(), node.estimate(bytes), verdict, byRule));
       }
     }
     return others;

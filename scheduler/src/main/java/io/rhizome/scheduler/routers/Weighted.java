@@ -38,7 +38,7 @@ public final class Weighted implements Router {
       return candidates.refuse();
     }
     NodeView drawn = nodes.get(draw(weights(nodes), random));
-    return candidates.choose(drawn, LeastCost.others(candidates, nodes, drawn, "not drawn"));
+    return candidates.choose(drawn, LeastCost.others(candidates, nodes, drawn, "not drawn", true));
   }
 
   private static double[] weights(List<NodeView> nodes) {

@@ -188,6 +188,17 @@ class FirstFinishTest {
   }
 
   @Test
+  void explainsThatAPreferenceDecidedWhetherTheOtherMachineIsFasterOrSlower() {
+    for (int tokenMillis : new int[] {10, 1_000}) {
+      engine(DESKTOP, speed(true, 2, tokenMillis));
+      engine(LAPTOP, speed(true, 2, 100).asPreferred());
+      assertThat(Explanation.of(Draws.REQUEST, view(THIRD), router, new Random(1)).changes())
+          .extracting(Explanation.Change::condition)
+          .containsExactly("but for this verdict: another machine is preferred");
+    }
+  }
+
+  @Test
   void sendsARequestWithoutAPromptToAnEngineThatHasTheModelLoaded() {
     prompt = Prompt.NONE;
     engine(DESKTOP, speed(false, 1, 10));

@@ -23,6 +23,7 @@ import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;
 import io.rhizome.v1.ExplainedHolder;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -83,6 +84,13 @@ public final class RouteExplainer {
             .withSize(bytes, Cost.ROW_WORK * Math.max(1, Integer.toUnsignedLong(asked.getRows())))
             .withPriority(hints.priority())
             .withClient(new Request.Client(asked.getTenant(), origin, ""));
+    if (asked.getBody().isEmpty() && serving.isOfEngines(request.model())) {
+      // The choice among engines needs their forecasts, which only a lookup brings.
+      Prompt unseen = Prompt.of((int) Math.min(bytes, Integer.MAX_VALUE), List.of());
+      return serving
+          .explain(request, unseen, loops.timers())
+          .thenApply(explanation -> response(request, explanation, Optional.empty()));
+    }
     if (asked.getBody().isEmpty()) {
       return CompletableFuture.completedFuture(
           response(request, serving.explain(request), Optional.empty()));
