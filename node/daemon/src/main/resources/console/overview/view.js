@@ -6,6 +6,7 @@ import { Graphs } from "../history/graphs.js";
 import { Outages } from "../history/outages.js";
 import { readHistory } from "../history/queries.js";
 import { ScopeControls, scopeOf } from "../history/scope.js";
+import { Use } from "../history/use.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
 import { SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
@@ -27,6 +28,7 @@ export function OverviewView({ mesh, problems, parameters }) {
       <${Outages} outages=${outages} parameters=${parameters} />
       <${Failures} answer=${answer} parameters=${parameters} />
     </div>
+    <${Use} scope=${scopeOf(parameters)} />
     <section class="card">
       <div class="row spread">
         <h2>Latest events</h2>

@@ -33,9 +33,11 @@ record ReportTables(PrintWriter out, ZoneId zone) {
     }
   }
 
-  /** Prints an answer that has one report for each site. */
-  void printSums(String title, ReportAnswer answer) {
-    ModelReport all = ReportSum.allModels(answer.getTotal());
+  /** Prints the span of an answer and the number of its requests, which its models or keys have. */
+  void printTitle(String title, ReportAnswer answer) {
+    List<ModelReport> models = new ArrayList<>(answer.getTotal().getModelsList());
+    answer.getTotal().getKeysList().forEach(key -> models.addAll(key.getModelsList()));
+    ModelReport all = ReportSum.sumOf(models);
     out.printf(
         Locale.ROOT,
         "%s, %s (%s): %d requests, %d failed%s%n",
@@ -45,6 +47,11 @@ record ReportTables(PrintWriter out, ZoneId zone) {
         ReportText.requests(all),
         ReportSum.failures(all),
         answer.getMissingCount() == 0 ? "" : "; some reports are missing");
+  }
+
+  /** Prints an answer that has one report for each site. */
+  void printSums(String title, ReportAnswer answer) {
+    printTitle(title, answer);
     print(
         answer.getReportsList().stream().map(site -> siteRow(site, answer)).toList(),
         "SITE",

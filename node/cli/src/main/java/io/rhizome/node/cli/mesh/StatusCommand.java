@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     description =
-        "Show what is wrong in the mesh, and a node's load, request counts and memory; or the requests of a site, a region or the mesh.")
+        "Show what is wrong in the mesh, and a node's load, request counts and memory; or the requests of a site, a region or the mesh, also by key.")
 public final class StatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice node = new NodeChoice();
@@ -62,10 +62,10 @@ public final class StatusCommand implements Callable<Integer> {
   private int print() {
     try (NodeClient client = node.connect()) {
       if (reports.isWanted()) {
-        if (!json) {
+        if (!json && !reports.wantsOnlyUse()) {
           readProblems(client).print(spec.commandLine().getOut(), page);
         }
-        reports.print(client, json, spec.commandLine().getOut());
+        reports.print(client, json, spec.commandLine().getOut(), spec.commandLine().getErr());
         return 0;
       }
       StatusResponse status = client.admin().status(StatusRequest.getDefaultInstance());

@@ -177,6 +177,7 @@ final class LiveReports {
       }
       live.addReports(
           both.toReport(site, MAX_ROWS)
+              .clearKeys()
               .setRegion(now.regionOf(site))
               .setMinute(lastTwo.firstKey())
               .setMinutes(lastTwo.size())

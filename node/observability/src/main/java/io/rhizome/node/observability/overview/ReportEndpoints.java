@@ -45,6 +45,8 @@ public final class ReportEndpoints {
             "to_millis",
             "step_minutes",
             "by_site",
+            "by_key",
+            "tenant",
             "model",
             "live");
     ReportQuery.Builder query =
@@ -53,6 +55,8 @@ public final class ReportEndpoints {
             .setToMillis(fields.whole("to_millis"))
             .setStepMinutes(fields.count("step_minutes"))
             .setBySite(fields.queryFlag("by_site"))
+            .setByKey(fields.queryFlag("by_key"))
+            .setTenant(fields.text("tenant"))
             .setModel(fields.text("model"))
             .setLive(fields.queryFlag("live"));
     ifSet(fields, "site", query::setSite);

@@ -220,10 +220,7 @@ public final class Access implements AutoCloseable {
               .formatted(key.id(), key.tenant()));
     }
     return new Caller(
-        key.tenant(),
-        key.origin().isEmpty() ? region : key.origin(),
-        key.role(),
-        key.isPaired() ? key.id() : "");
+        key.tenant(), key.origin().isEmpty() ? region : key.origin(), key.role(), key);
   }
 
   /** An operator has every permission, and its requests have no tenant. */

@@ -11,12 +11,17 @@ import org.jspecify.annotations.Nullable;
  * @param tenant the tenant whose limits apply; empty if anonymous
  * @param origin the request's origin region; may be empty
  * @param role the key's role; null if anonymous
- * @param pairedKey the id of the key of a paired computer; empty for other callers
+ * @param key the key that the client showed, if any
  */
-public record Caller(String tenant, String origin, @Nullable Role role, String pairedKey) {
-  /** Creates a caller that is no paired computer. */
+public record Caller(String tenant, String origin, @Nullable Role role, @Nullable ApiKey key) {
+  /** Creates a caller that showed no key. */
   public Caller(String tenant, String origin, @Nullable Role role) {
-    this(tenant, origin, role, "");
+    this(tenant, origin, role, null);
+  }
+
+  /** Returns the id of the key of a paired computer; empty for other callers. */
+  public String pairedKey() {
+    return key != null && key.isPaired() ? key.id() : "";
   }
 
   /** Creates a caller without a key, for a port that requires none. */

@@ -68,7 +68,9 @@ class AccessTest {
     String key = policy.key("acme", Role.CLIENT);
     String abroad = policy.key("acme", Role.CLIENT, "abroad", ApiKey.NEVER);
 
-    assertThat(infer(key)).isEqualTo(new Caller("acme", "here", Role.CLIENT));
+    assertThat(infer(key))
+        .extracting(Caller::tenant, Caller::origin, Caller::role)
+        .containsExactly("acme", "here", Role.CLIENT);
     assertThat(infer(abroad).origin()).isEqualTo("abroad");
   }
 
@@ -315,7 +317,8 @@ class AccessTest {
     policy.certificate("acme", Role.VIEWER, certificate);
 
     assertThat(offLoopback.require(Permission.OBSERVE, HERE, null, certificate))
-        .isEqualTo(new Caller("acme", "here", Role.VIEWER));
+        .extracting(Caller::tenant, Caller::origin, Caller::role)
+        .containsExactly("acme", "here", Role.VIEWER);
     refused(
         Reason.NO_KEY,
         "no API key is registered for this client certificate",

@@ -17,6 +17,9 @@ public final class Latencies {
   /** Spare buckets at each end, so that the array seldom grows. */
   private static final int SPARE = 16;
 
+  /** The buckets that {@link #coarse} joins. Their middle is within 5% of all their durations. */
+  private static final int COARSE_WIDTH = 5;
+
   private long[] counts = {};
   private int firstBucket;
   private long count;
@@ -80,6 +83,18 @@ public final class Latencies {
       }
     }
     return buckets.build();
+  }
+
+  /** Moves each count to the middle of five buckets, which takes a fifth of the bytes. */
+  static LatencyBuckets coarse(LatencyBuckets buckets) {
+    Latencies coarse = new Latencies();
+    long bucket = 0;
+    for (int i = 0; i < buckets.getStepsCount(); i++) {
+      bucket += buckets.getSteps(i);
+      coarse.addToBucket(bucket - bucket % COARSE_WIDTH + COARSE_WIDTH / 2, buckets.getCounts(i));
+    }
+    coarse.sumMicros = buckets.getSumMicros();
+    return coarse.toBuckets();
   }
 
   /** Returns the same buckets with their usual quantiles, for an answer. */

@@ -2,6 +2,9 @@
 package io.rhizome.node.protocol.reports;
 
 import io.rhizome.v1.ModelReport;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -13,6 +16,19 @@ final class ModelSum {
   private long succeeded;
   private long inputTokens;
   private long outputTokens;
+
+  void add(OpenMinute.Ended request) {
+    if (request.failure().isEmpty()) {
+      succeeded++;
+      latency.add(request.nanos());
+    } else {
+      addFailures(request.failure(), 1);
+    }
+    addTokens(request.inputTokens(), request.outputTokens());
+    if (request.firstTokenNanos() >= 0) {
+      firstToken.add(request.firstTokenNanos());
+    }
+  }
 
   void addSuccess(long nanos) {
     succeeded++;
@@ -33,11 +49,45 @@ final class ModelSum {
   }
 
   void add(ModelReport other) {
-    succeeded += other.getSucceeded();
-    other.getFailedMap().forEach(this::addFailures);
+    addCounts(other);
     latency.add(other.getLatency());
     firstToken.add(other.getFirstToken());
+  }
+
+  /** Adds all but the durations. */
+  void addCounts(ModelReport other) {
+    succeeded += other.getSucceeded();
+    other.getFailedMap().forEach(this::addFailures);
     addTokens(other.getInputTokens(), other.getOutputTokens());
+  }
+
+  /** Takes counts away again. None falls below zero. */
+  void subtractCounts(ModelReport other) {
+    succeeded = Math.max(0, succeeded - other.getSucceeded());
+    inputTokens = Math.max(0, inputTokens - other.getInputTokens());
+    outputTokens = Math.max(0, outputTokens - other.getOutputTokens());
+    other.getFailedMap().forEach((reason, count) -> addFailures(reason, -count));
+    failed.values().removeIf(count -> count <= 0);
+  }
+
+  /** Returns the reports of the busiest models, followed by the sum of the others. */
+  static List<ModelReport> busiest(Map<String, ModelSum> models, int limit) {
+    List<Map.Entry<String, ModelSum>> busiestFirst = new ArrayList<>(models.entrySet());
+    busiestFirst.sort(Comparator.comparingLong(model -> -model.getValue().requests()));
+    List<ModelReport> kept = new ArrayList<>();
+    ModelSum others = new ModelSum();
+    for (Map.Entry<String, ModelSum> model : busiestFirst) {
+      ModelReport report = model.getValue().toReport(model.getKey());
+      if (kept.size() < limit && !model.getKey().equals(ReportSum.OTHER_MODELS)) {
+        kept.add(report);
+      } else {
+        others.add(report);
+      }
+    }
+    if (kept.size() < models.size()) {
+      kept.add(others.toReport(ReportSum.OTHER_MODELS));
+    }
+    return kept;
   }
 
   long requests() {

@@ -25,8 +25,54 @@ public final class OpenMinute {
   private static final Pattern MODEL_NAME = Pattern.compile("[\\w.:/@+-]{1,128}");
 
   private final Map<String, ModelSum> models = new HashMap<>();
+  private final KeySums keys = new KeySums();
   private final Map<NodeId, LinkReport.Builder> peers = new HashMap<>();
   private int modelsWithFailureFirst;
+
+  /**
+   * A request that has ended.
+   *
+   * @param model any text if the request failed
+   * @param failure the reason, such as {@code overloaded}; empty if the request succeeded
+   * @param firstTokenNanos negative unless a language model answered
+   */
+  public record Ended(
+      App app,
+      String model,
+      String failure,
+      long nanos,
+      long inputTokens,
+      long outputTokens,
+      long firstTokenNanos) {
+    /** Creates a request without tokens. */
+    public Ended(App app, String model, String failure, long nanos) {
+      this(app, model, failure, nanos, 0, 0, -1);
+    }
+  }
+
+  /** Counts a request for its model and its app. */
+  public synchronized void add(Ended request) {
+    String model = request.failure().isEmpty() ? request.model() : nameOfFailed(request.model());
+    if (!request.app().equals(App.BENCH)) {
+      sumOf(model).add(request);
+    }
+    keys.of(request.app(), model).add(request);
+  }
+
+  /** Returns a name that a client has sent, or {@link #UNKNOWN_MODEL} if no model can have it. */
+  public static String printableName(String model) {
+    return MODEL_NAME.matcher(model).matches() ? model : UNKNOWN_MODEL;
+  }
+
+  private String nameOfFailed(String model) {
+    if (models.containsKey(model)) {
+      return model;
+    }
+    String name = printableName(model);
+    return !models.containsKey(name) && ++modelsWithFailureFirst > MAX_MODELS_WITH_FAILURE_FIRST
+        ? ReportSum.OTHER_MODELS
+        : name;
+  }
 
   public synchronized void addSuccess(String model, long nanos) {
     sumOf(model).addSuccess(nanos);
@@ -34,14 +80,7 @@ public final class OpenMinute {
 
   /** Counts a failed request. The name of its model may be any text. */
   public synchronized void addFailure(String model, String reason) {
-    String name = model;
-    if (!models.containsKey(name)) {
-      name = MODEL_NAME.matcher(model).matches() ? model : UNKNOWN_MODEL;
-      if (!models.containsKey(name) && ++modelsWithFailureFirst > MAX_MODELS_WITH_FAILURE_FIRST) {
-        name = ReportSum.OTHER_MODELS;
-      }
-    }
-    sumOf(name).addFailures(reason, 1);
+    sumOf(nameOfFailed(model)).addFailures(reason, 1);
   }
 
   public synchronized void addTokens(String model, long input, long output) {
@@ -75,10 +114,11 @@ public final class OpenMinute {
         : LinkReport.newBuilder();
   }
 
-  /** Returns the models and links so far. Each peer has a link, named after its site. */
+  /** Returns the models, keys and links so far. Each peer has a link, named after its site. */
   public synchronized Report.Builder peek(Function<NodeId, String> siteOf) {
     Report.Builder report = Report.newBuilder();
     models.forEach((name, sum) -> report.addModels(sum.toReport(name)));
+    report.addAllKeys(keys.toReports(ReportSum.MAX_ROWS));
     peers.forEach((peer, link) -> report.addLinks(link.setTo(siteOf.apply(peer)).build()));
     return report;
   }
@@ -87,6 +127,7 @@ public final class OpenMinute {
   public synchronized Report.Builder take(Function<NodeId, String> siteOf) {
     Report.Builder report = peek(siteOf);
     models.clear();
+    keys.clear();
     peers.clear();
     modelsWithFailureFirst = 0;
     return report;

@@ -3,11 +3,11 @@ package io.rhizome.node.protocol.reports;
 
 import io.rhizome.v1.DriftStatus;
 import io.rhizome.v1.EndedProblem;
+import io.rhizome.v1.KeyReport;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +40,7 @@ public final class ReportSum {
       Comparator.comparing(EndedProblem::getProblem, WORST_FIRST);
 
   private final Map<String, ModelSum> models = new TreeMap<>();
+  private final KeySums keys = new KeySums();
   private final Map<Ends, LinkSum> links =
       new TreeMap<>(Comparator.comparing(Ends::from).thenComparing(Ends::to));
   private final Map<List<String>, ProblemInfo> problems = new LinkedHashMap<>();
@@ -84,6 +85,7 @@ public final class ReportSum {
     for (ModelReport model : report.getModelsList()) {
       models.computeIfAbsent(model.getModel(), name -> new ModelSum()).add(model);
     }
+    report.getKeysList().forEach(keys::add);
     for (LinkReport link : report.getLinksList()) {
       String from = link.getFrom().isEmpty() ? report.getSite() : link.getFrom();
       LinkSum sum = links.computeIfAbsent(new Ends(from, link.getTo()), ends -> new LinkSum());
@@ -113,7 +115,7 @@ public final class ReportSum {
     return toReport(site, MAX_ROWS);
   }
 
-  /** Returns a report with the busiest models and links, at most {@code maxRows} of each. */
+  /** Returns a report with the busiest models, keys and links, at most {@code maxRows} of each. */
   public Report.Builder toReport(String site, int maxRows) {
     int maxProblems = Math.min(maxRows, MAX_PROBLEMS);
     return Report.newBuilder()
@@ -124,32 +126,14 @@ public final class ReportSum {
         .addAllMissingNodes(missingNodes.stream().limit(MAX_MISSING_NODES).toList())
         .setGpuMemoryUsedBytes(gpuUsedBytes)
         .setGpuMemoryTotalBytes(gpuTotalBytes)
-        .addAllModels(busiestModels(maxRows))
+        .addAllModels(ModelSum.busiest(models, maxRows))
+        .addAllKeys(keys.toReports(maxRows))
         .addAllLinks(busiestLinks(site, maxRows))
         .addAllDriftScores(
             driftScores.values().stream().limit(Math.min(maxRows, MAX_DRIFT_SCORES)).toList())
         .addAllProblems(problems.values().stream().sorted(WORST_FIRST).limit(maxProblems).toList())
         .addAllEndedProblems(
             endedProblems.values().stream().sorted(WORST_ENDED_FIRST).limit(maxProblems).toList());
-  }
-
-  private List<ModelReport> busiestModels(int limit) {
-    List<Map.Entry<String, ModelSum>> busiestFirst = new ArrayList<>(models.entrySet());
-    busiestFirst.sort(Comparator.comparingLong(model -> -model.getValue().requests()));
-    List<ModelReport> kept = new ArrayList<>();
-    ModelSum others = new ModelSum();
-    for (Map.Entry<String, ModelSum> model : busiestFirst) {
-      ModelReport report = model.getValue().toReport(model.getKey());
-      if (kept.size() < limit && !model.getKey().equals(OTHER_MODELS)) {
-        kept.add(report);
-      } else {
-        others.add(report);
-      }
-    }
-    if (kept.size() < models.size()) {
-      kept.add(others.toReport(OTHER_MODELS));
-    }
-    return kept;
   }
 
   private List<LinkReport> busiestLinks(String site, int limit) {
@@ -170,9 +154,9 @@ public final class ReportSum {
 
   /** Returns the report with the quantiles of all its histograms, for an answer. */
   public static Report withQuantiles(Report.Builder report) {
-    for (ModelReport.Builder model : report.getModelsBuilderList()) {
-      model.setLatency(Latencies.withQuantiles(model.getLatency()));
-      model.setFirstToken(Latencies.withQuantiles(model.getFirstToken()));
+    report.getModelsBuilderList().forEach(ReportSum::addQuantiles);
+    for (KeyReport.Builder key : report.getKeysBuilderList()) {
+      key.getModelsBuilderList().forEach(ReportSum::addQuantiles);
     }
     for (LinkReport.Builder link : report.getLinksBuilderList()) {
       link.setRoundTrip(Latencies.withQuantiles(link.getRoundTrip()));
@@ -180,11 +164,22 @@ public final class ReportSum {
     return report.build();
   }
 
+  private static ModelReport.Builder addQuantiles(ModelReport.Builder model) {
+    return model
+        .setLatency(Latencies.withQuantiles(model.getLatency()))
+        .setFirstToken(Latencies.withQuantiles(model.getFirstToken()));
+  }
+
   /** Returns the sums of all models of a report, with their quantiles. */
   public static ModelReport allModels(Report report) {
+    return sumOf(report.getModelsList());
+  }
+
+  /** Returns the sums of some models, with their quantiles. */
+  public static ModelReport sumOf(List<ModelReport> models) {
     ModelSum all = new ModelSum();
-    report.getModelsList().forEach(all::add);
-    return withQuantiles(Report.newBuilder().addModels(all.toReport(""))).getModels(0);
+    models.forEach(all::add);
+    return addQuantiles(all.toReport("").toBuilder()).build();
   }
 
   /** Returns the failed requests of a model, whatever their reason. */

@@ -225,7 +225,9 @@ class AccessGuardTest {
     String key = policy.key("acme", Role.CLIENT);
 
     assertThat(inference(key).modelInfer(ModelInferRequest.getDefaultInstance())).isNotNull();
-    assertThat(inferred.get()).isEqualTo(new Caller("acme", "eu", Role.CLIENT));
+    assertThat(inferred.get())
+        .extracting(Caller::tenant, Caller::origin, Caller::role)
+        .containsExactly("acme", "eu", Role.CLIENT);
     refused(
         Status.Code.PERMISSION_DENIED, () -> admin(key).status(StatusRequest.getDefaultInstance()));
     refused(

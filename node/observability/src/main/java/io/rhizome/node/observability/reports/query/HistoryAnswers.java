@@ -7,6 +7,7 @@ import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.history.FeedSource;
 import io.rhizome.node.observability.reports.history.History;
+import io.rhizome.node.protocol.reports.KeyReports;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;
@@ -61,7 +62,7 @@ public record HistoryAnswers(
       int minutes = (int) Math.min(step, end - from);
       ReportSum all = new ReportSum();
       for (SiteGaps site : sites) {
-        ReportSum sum = sumOf(site, from, minutes, query.getModel(), live);
+        ReportSum sum = sumOf(site, from, minutes, query, live);
         all.add(sum.toReport(site.name()).build());
         if (query.getBySite()) {
           answer.addReports(sum.toReport(site.name(), maxRows).setMinute(from).setMinutes(minutes));
@@ -77,7 +78,7 @@ public record HistoryAnswers(
   }
 
   private ReportSum sumOf(
-      SiteGaps site, long from, int minutes, String model, Map<Long, Report> live) {
+      SiteGaps site, long from, int minutes, HistoryQuery query, Map<Long, Report> live) {
     ReportSum sum = new ReportSum();
     FeedSource source = new FeedSource.OfSite(site.name());
     for (long minute = from; minute < from + minutes; minute++) {
@@ -89,17 +90,24 @@ public record HistoryAnswers(
         sum.addLater(Report.newBuilder().setExpectedNodeMinutes(site.onNoReport(minute)).build());
       } else {
         site.onReport(report);
-        sum.addLater(model.isEmpty() ? report : only(model, report));
+        sum.addLater(select(report, query));
       }
     }
     return sum;
   }
 
-  private static Report only(String model, Report report) {
+  private static Report select(Report report, HistoryQuery query) {
+    String model = query.getModel();
+    if (query.getByKey()) {
+      return KeyReports.select(report, query.getTenant(), model);
+    }
     return report.toBuilder()
+        .clearKeys()
         .clearModels()
         .addAllModels(
-            report.getModelsList().stream().filter(each -> each.getModel().equals(model)).toList())
+            report.getModelsList().stream()
+                .filter(each -> model.isEmpty() || each.getModel().equals(model))
+                .toList())
         .build();
   }
 

@@ -6,6 +6,7 @@ import io.rhizome.mesh.v1.HistoryQuery;
 import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.protocol.reports.KeyReports;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;
@@ -74,6 +75,8 @@ public record ReportReader(
             .setStepMinutes(span.stepMinutes())
             .setBySite(query.getBySite())
             .setModel(query.getModel())
+            .setByKey(isByKey(query))
+            .setTenant(query.getTenant())
             .setLive(span.live())
             .setMaxRows(Math.max(1, MAX_ROWS / Math.max(1, series * span.steps())))
             .build();
@@ -88,6 +91,10 @@ public record ReportReader(
                         ask(nearestFirst(owners.keepersOf(region)), part, owners.sitesIn(region)));
     return all(parts.toList())
         .thenApplyAsync(answers -> merge(query, span, part.getMaxRows(), answers), merging);
+  }
+
+  private static boolean isByKey(ReportQuery query) {
+    return query.getByKey() || !query.getTenant().isEmpty();
   }
 
   private List<String> sitesOf(boolean hasSite, String site, boolean hasRegion, String region) {
@@ -229,7 +236,8 @@ public record ReportReader(
   private Report.Builder sum(
       Collection<Report> reports, String site, int maxRows, ReportQuery query, boolean ofSite) {
     ReportSum sum = new ReportSum();
-    reports.forEach(sum::add);
+    // A holder of release 0.6 answers a query for keys with models.
+    reports.forEach(report -> sum.add(isByKey(query) ? KeyReports.select(report, "", "") : report));
     return sum.toReport(site, Math.min(maxRows, ReportSum.MAX_ROWS))
         .setRegion(ofSite || query.hasSite() ? owners.regionOf(site) : query.getRegion());
   }

@@ -11,6 +11,7 @@ import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.observability.reports.history.FeedSource;
 import io.rhizome.node.observability.reports.history.History;
 import io.rhizome.node.observability.reports.rollup.FeedPlan.Role;
+import io.rhizome.node.protocol.reports.KeyReports;
 import io.rhizome.v1.MeshEvent;
 import io.rhizome.v1.Report;
 import java.util.ArrayList;
@@ -109,7 +110,8 @@ public final class Rollups {
   /** Keeps this node's report of a minute, unless it has one. */
   public void addOwn(Report report) {
     if (!history.isFull() && !hasOwnReport(report.getMinute())) {
-      history.put(HistoryRecord.newBuilder().setReport(report).setOfNode(true).build());
+      Report.Builder bounded = KeyReports.fit(report.toBuilder(), KeyReports.MINUTE_BYTES);
+      history.put(HistoryRecord.newBuilder().setReport(bounded).setOfNode(true).build());
     }
   }
 
@@ -197,6 +199,15 @@ public final class Rollups {
             Math.max(1, Math.min(request.getMaxBytes(), MAX_PAGE_BYTES)));
     if (!owners.node(caller).map(node -> node.site().equals(self.site())).orElse(false)) {
       page.getRecordsBuilderList().forEach(HistoryRecord.Builder::clearNodes);
+    }
+    if (owners
+        .node(caller)
+        .filter(node -> owners.isMetered(self.site(), node.site()))
+        .isPresent()) {
+      page.getRecordsBuilderList().stream()
+          .filter(HistoryRecord.Builder::hasReport)
+          .forEach(
+              record -> KeyReports.fit(record.getReportBuilder(), KeyReports.METERED_MINUTE_BYTES));
     }
     OptionalLong first = request.hasSite() ? firstMinute(request.getSite()) : firstOwnMinute();
     return page.setRun(run)

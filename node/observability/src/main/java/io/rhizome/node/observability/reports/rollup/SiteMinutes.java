@@ -6,6 +6,7 @@ import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.observability.reports.history.FeedSource;
 import io.rhizome.node.observability.reports.history.History;
+import io.rhizome.node.protocol.reports.KeyReports;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.Report;
 import java.util.HashMap;
@@ -72,7 +73,7 @@ final class SiteMinutes {
             .sorted()
             .toList();
     Report.Builder merged =
-        sum.toReport(site)
+        KeyReports.fit(sum.toReport(site), KeyReports.MINUTE_BYTES)
             .setMinute(minute)
             .setMinutes(1)
             .setNodeMinutes(nodes.size())
