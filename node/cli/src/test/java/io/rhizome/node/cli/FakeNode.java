@@ -38,6 +38,7 @@ import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.PortAuthenticator;
 import io.rhizome.node.policy.quorum.PolicyRecoveryPort;
 import io.rhizome.node.policy.quorum.PolicyService;
+import io.rhizome.node.policy.revocations.RevocationSet;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -144,7 +145,11 @@ public final class FakeNode {
                     new PolicyRecoveryPort(
                         () -> Optional.ofNullable(epoch),
                         (order, force, newerFrom) -> recover(order)),
-                    () -> false))
+                    () -> false,
+                    () -> RevocationSet.EMPTY,
+                    CompletableFuture::completedFuture,
+                    (proposal, replace) -> CompletableFuture.completedFuture(null),
+                    proposal -> CompletableFuture.completedFuture(List.of())))
             .addService(
                 new JobService(
                         new TenantJobs(

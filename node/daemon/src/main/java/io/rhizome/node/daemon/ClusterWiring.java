@@ -7,6 +7,7 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.events.PendingEvents;
 import io.rhizome.node.base.log.LogFiles;
 import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.outbound.OutboundHttp;
@@ -14,6 +15,7 @@ import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.base.storage.StateUpkeep;
 import io.rhizome.node.daemon.migration.Migrations;
@@ -22,6 +24,7 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.mesh.cluster.CloneWatch;
 import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.NodeAdvertisement;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.discovery.JmdnsMulticast;
 import io.rhizome.node.mesh.discovery.LanDiscovery;
 import io.rhizome.node.mesh.discovery.OwnAddress;
@@ -38,6 +41,7 @@ import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.mesh.members.SightingsFile;
 import io.rhizome.node.mesh.transport.Lane;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.models.decisions.Decisions;
@@ -47,6 +51,7 @@ import io.rhizome.node.policy.enrollment.EnrollmentFile;
 import io.rhizome.node.policy.enrollment.InitialEnrollments;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.enrollment.UnfoundedMark;
+import io.rhizome.node.policy.pairing.PairingCodes;
 import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.node.policy.sealing.NodeSealing;
 import io.rhizome.node.policy.sites.GossipTraffic;
@@ -57,7 +62,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +80,7 @@ final class ClusterWiring {
   final StateDirectory state;
   final Identity identity;
   final NodeId id;
+  final ThisNode self;
   final String meshId;
   final EnrollmentFile enrollmentFile;
   final InitialEnrollments enrollments;
@@ -96,11 +101,12 @@ final class ClusterWiring {
   final Tunnels tunnels;
   final LinkTraffic traffic;
   final MeshChannels channels;
+  final LinkProfiles links;
   final PeerCalls peers;
   final OutboundHttp outbound;
-
-  /** Tells whether a machine with a pairing code may be searching for this node. */
-  volatile BooleanSupplier isPairing = () -> false;
+  final NodeSecrets secrets;
+  final PendingEvents events;
+  final PairingCodes pairingCodes;
 
   private final BootEpoch epoch;
   private final UnfoundedMark unfounded;
@@ -162,7 +168,8 @@ final class ClusterWiring {
     }
     advertisement =
         new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
-    LogFormat.name(name());
+    self = ThisNode.of(id, advertisement.labels());
+    LogFormat.name(self.name());
     certificates =
         new PortCertificates(
             state, identity, advertisement, seal, config.identity().authority() != null, runtime);
@@ -187,26 +194,20 @@ final class ClusterWiring {
     channels =
         shutdown.add(
             new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
+    links = channels.links();
     tunnels = new Tunnels(System.getenv(), runtime);
-    channels.links().setTunnels(tunnels);
+    links.setTunnels(tunnels);
     peers = channels.calls(Lane.CONTROL);
     outbound = shutdown.add(new OutboundHttp(System.getenv(), runtime));
+    secrets = new NodeSecrets(config.data(), System.getenv(), seal);
+    events = new PendingEvents(self.name(), self.site(), runtime::wallMillis);
+    pairingCodes = new PairingCodes(runtime);
     meshId = enrollments.known().mesh().orElseThrow();
-  }
-
-  /** The node's name, or the start of its id if it has none. */
-  String name() {
-    return advertisement.labels().getOrDefault("name", id.shortName());
   }
 
   /** The address at which peers reach the other ports that are bound like the mesh port. */
   String peerHost() {
     return config.mesh().onAny() ? address.host() : config.mesh().bind();
-  }
-
-  /** The node's region, or an empty string. */
-  String region() {
-    return advertisement.labels().getOrDefault("region", "");
   }
 
   private String siteOf(NodeId node) {
@@ -234,7 +235,7 @@ final class ClusterWiring {
     shutdown.add(() -> leave(gossip));
     gossip.setNames(this::describe);
     gossip.setAddressChoice(channels.gossipAddresses());
-    gossip.setLinks(new GossipSiteLinks(channels.links()));
+    gossip.setLinks(new GossipSiteLinks(links));
     advertisement.startPublishing(gossip);
     searchForPeers(gossip);
     membership.attachGossip(gossip);
@@ -266,7 +267,7 @@ final class ClusterWiring {
           lan.update(
               runtime.nanos(),
               LanDiscovery.addressOf(
-                  config, address.local(), admitted > 1 || isPairing.getAsBoolean()),
+                  config, address.local(), admitted > 1 || pairingCodes.hasLiveCode()),
               Math.max(1, present),
               present < admitted);
         };

@@ -6,7 +6,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.events.PendingEvents;
 import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
@@ -14,66 +13,34 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.base.runtime.ShutdownSequence;
-import io.rhizome.node.base.secret.NodeSecrets;
-import io.rhizome.node.daemon.admin.AdminFeature;
-import io.rhizome.node.daemon.console.ConsoleFeature;
-import io.rhizome.node.daemon.entries.EntriesFeature;
-import io.rhizome.node.daemon.previous.StepBack;
 import io.rhizome.node.daemon.support.OwnProcess;
-import io.rhizome.node.daemon.support.SupportFeature;
 import io.rhizome.node.daemon.upgrade.UpgradeFeature;
 import io.rhizome.node.engines.EngineStatus;
-import io.rhizome.node.engines.EnginesFeature;
-import io.rhizome.node.engines.ollama.OllamaFeature;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.jobs.batch.JobsFeature;
 import io.rhizome.node.mesh.cluster.RevocationNotice;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.gossip.GossipStreams;
-import io.rhizome.node.mesh.recall.MembersFeature;
 import io.rhizome.node.mesh.relay.Relays;
 import io.rhizome.node.mesh.transport.Circuits;
 import io.rhizome.node.mesh.transport.MeshServer;
 import io.rhizome.node.mesh.transport.PeerService;
-import io.rhizome.node.models.bundles.BundlesFeature;
-import io.rhizome.node.models.conflicts.ConflictsFeature;
-import io.rhizome.node.models.decisions.exchange.DecisionsFeature;
-import io.rhizome.node.models.decisions.exchange.VersionsFeature;
-import io.rhizome.node.models.placement.PlacementFeature;
-import io.rhizome.node.models.rollout.RolloutFeature;
-import io.rhizome.node.models.signatures.SignatureRepair;
-import io.rhizome.node.models.signatures.SignaturesFeature;
-import io.rhizome.node.models.transfer.ModelsFeature;
-import io.rhizome.node.models.vectors.VectorsFeature;
-import io.rhizome.node.observability.alerts.AlertsFeature;
-import io.rhizome.node.observability.diagnosis.DiagnosisFeature;
-import io.rhizome.node.observability.drift.DriftFeature;
-import io.rhizome.node.observability.overview.NodeStatus;
-import io.rhizome.node.observability.overview.OverviewFeature;
 import io.rhizome.node.observability.telemetry.LogFormat;
 import io.rhizome.node.observability.telemetry.Metrics;
-import io.rhizome.node.pipelines.PipelinesFeature;
-import io.rhizome.node.pipelines.frigate.FrigateFeature;
-import io.rhizome.node.pipelines.previous.PreviousQueues;
 import io.rhizome.node.policy.certificates.PortCertificates;
 import io.rhizome.node.policy.directory.DirectoryFeature;
 import io.rhizome.node.policy.enrollment.JoinHandler;
 import io.rhizome.node.policy.enrollment.RevokedBody;
 import io.rhizome.node.policy.join.JoinService;
-import io.rhizome.node.policy.pairing.PairingFeature;
 import io.rhizome.node.policy.quorum.FrozenPolicy;
 import io.rhizome.node.policy.quorum.PolicyFeature;
 import io.rhizome.node.policy.resources.KnownRules;
-import io.rhizome.node.policy.revocations.exchange.RevocationsFeature;
 import io.rhizome.node.policy.sites.SiteTerms;
-import io.rhizome.node.policy.sites.SitesFeature;
-import io.rhizome.node.policy.trust.TrustFeature;
 import io.rhizome.node.serving.dispatch.forward.ForwardService;
 import io.rhizome.node.serving.ports.grpc.ApiServer;
 import io.rhizome.node.serving.ports.rest.RestServer;
 import io.rhizome.plugin.Plugins;
 import io.rhizome.store.Housekeeping;
-import io.rhizome.v1.PairedComputer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -83,8 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.IntSupplier;
 
 /**
  * A running node. Starts its subsystems in order and stops them in reverse order.
@@ -106,13 +72,9 @@ public final class Node implements AutoCloseable {
   private final GossipStreams streams;
   private final GossipLoop gossip;
   private final ServingWiring requests;
-  private final PendingEvents events;
   private final List<Feature> features = new ArrayList<>();
-  private volatile Supplier<List<PairedComputer>> pairedComputers = List::of;
   private final Relays relays;
   private final MeshServer mesh;
-  private Function<NodeId, CompletableFuture<Void>> callerLookup =
-      caller -> CompletableFuture.completedFuture(null);
   private final ApiServer api;
   private final RestServer rest;
   private final RevocationNotice revocation;
@@ -185,7 +147,7 @@ public final class Node implements AutoCloseable {
     revocation =
         new RevocationNotice(
             cluster.state, cluster.id, cluster.advertisement::retires, cluster.runtime::nanos);
-    events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
+
     policy = new PolicyWiring(cluster, revocation);
     revocation.whenReported(policy.access::refuseInference, Runnable::run);
     // Models open before gossip starts, because gossip advertises them.
@@ -193,17 +155,14 @@ public final class Node implements AutoCloseable {
     streams =
         shutdown.add(
             new GossipStreams(
-                cluster.id,
-                cluster.loops,
-                cluster.tls,
-                cluster.enrolled,
-                cluster.channels.links()));
+                cluster.id, cluster.loops, cluster.tls, cluster.enrolled, cluster.links));
     // Gossip must know the prices from its first packet on. SitesFeature follows their changes.
-    cluster.channels.links().setPriced(SiteTerms.of(policy.store().snapshot()));
+    cluster.links.setPriced(SiteTerms.of(policy.store().snapshot()));
     beforeJoining.run();
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
-    addFeatures(sharedParts(), process);
+    MeshWiring members = new MeshWiring(cluster, policy, executor);
+    features.addAll(createFeatures(members, process));
     ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
     relays =
         shutdown.add(
@@ -214,8 +173,7 @@ public final class Node implements AutoCloseable {
                 cluster.enrolled,
                 cluster.channels,
                 streams));
-    mesh = startMeshServer(ports);
-    mesh.setLookup(callerLookup);
+    mesh = startMeshServer(ports, members.directory);
     cluster.membership.onChange(view -> relays.onMembershipChange());
     relays.start(mesh, gossip, cluster.blocking, requests.routing::mayCarry);
     cluster.enrolled.onChange(now -> relays.closeRevoked());
@@ -244,125 +202,63 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Creates the features in the order of their start. Policy and models come before their users.
+   * Creates the features, each subject after those that it uses. Returns them in the order of their
+   * start, in which policy and models come before their users.
    */
-  private void addFeatures(SharedParts node, OwnProcess process) throws IOException {
-    PolicyFeature quorum = add(policy.feature());
-    quorum.applyRevocations(policy.revocations::current);
-    add(new RevocationsFeature(node, policy.store, policy.epochs));
-    add(new MembersFeature(node, cluster.sightingsFile));
-    SitesFeature sites = add(new SitesFeature(node));
-    DirectoryFeature directory =
-        add(
-            new DirectoryFeature(
-                node, policy.farAdmissions, policy.strangers, policy.leadsAndSeeds()));
-    requests.serving.missing().setFarMembers(cluster.membership.far());
-    requests.local.models().setFarMembers(cluster.membership.far());
-    cluster.peerAddresses.setFurther(directory::leads);
-    quorum.setFarNodes(directory::addFarNodesTo);
-    callerLookup = directory::findCaller;
-    add(new ModelsFeature(node, sites));
-    add(new DecisionsFeature(node));
+  private List<Feature> createFeatures(MeshWiring mesh, OwnProcess process) throws IOException {
+    TrustWiring trust = new TrustWiring(cluster, policy);
+    ModelsWiring models = new ModelsWiring(cluster, policy, requests, mesh.sites);
+    EnginesWiring engines = new EnginesWiring(cluster, policy, requests, models.placement);
+    JobsFeature jobs = new JobsWiring(cluster, policy, requests, mesh.sites, models).jobs;
+    OperationsWiring operations =
+        new OperationsWiring(
+            cluster, policy, requests, this::problems, () -> isReady() ? httpUrl() : "");
+    ObservabilityWiring reports =
+        new ObservabilityWiring(
+            cluster, policy, requests, mesh.sites, operations::status, this::problems);
+    PipelinesWiring sensors = new PipelinesWiring(cluster, policy, requests, reports.alerts);
     UpgradeFeature upgrade =
-        add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
-    add(new ConflictsFeature(node));
-    VectorsFeature vectors = add(new VectorsFeature(node));
-    quorum.checkVectors(vectors::checkProposal);
-    add(new EnginesFeature(node, requests.engines));
-    PlacementFeature placement = add(new PlacementFeature(node, sites));
-    add(new VersionsFeature(node, placement, vectors));
-    JobsFeature jobs =
-        add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies(), vectors));
-    add(new RolloutFeature(node, placement));
-    add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status, vectors));
-    PipelinesFeature pipelines = add(new PipelinesFeature(node));
-    quorum.refuseLosses(pipelines::lossesOf);
-    PreviousQueues queues = pipelines.previousQueues();
-    upgrade.waitFor(new StepBack(jobs::survivesStepBack, queues::areEmpty, queues::sealIfEmpty));
-    add(new FrigateFeature(node));
-    OverviewFeature overview = add(new OverviewFeature(node, sites, events));
-    cluster.certificates.watchClock(overview::disputedClockLead);
-    add(new DriftFeature(node, overview.reports()));
-    OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
-    add(new AdminFeature(node, placement, overview, ollama.models(), vectors));
-    add(new SupportFeature(node, process, restart::complete));
-    add(new ConsoleFeature(node, () -> httpEndpoint().port()));
-
-    add(new TrustFeature(node, cluster.certificates));
-    add(
-        new SignaturesFeature(
-            cluster.runtime,
-            shutdown,
-            new SignatureRepair(
-                node.models(),
-                requests.local.source(),
-                cluster.membership,
-                cluster.enrolled::current)));
-    DiagnosisFeature diagnosis = add(new DiagnosisFeature(node, sites, overview));
-    pipelines.reportSightings(
-        add(new AlertsFeature(node, diagnosis, overview.reports()))::onSighting);
-    cluster.isPairing = add(new PairingFeature(node))::hasLiveCode;
-    pairedComputers =
-        add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady))::pairedComputers;
+        operations.upgrade(
+            process, jobs, sensors.pipelines.previousQueues(), this::isReady, restart::complete);
+    IntSupplier httpPort = () -> httpEndpoint().port();
+    return List.of(
+        policy.feature(
+            mesh.directory::addFarNodesTo,
+            models.vectors::checkProposal,
+            sensors.pipelines::lossesOf),
+        trust.revocations,
+        mesh.members,
+        mesh.sites,
+        mesh.directory,
+        models.transfer,
+        models.decisions,
+        upgrade,
+        models.conflicts,
+        models.vectors,
+        engines.attached,
+        models.placement,
+        models.versions,
+        jobs,
+        models.rollout,
+        models.bundles(upgrade),
+        sensors.pipelines,
+        sensors.frigate,
+        reports.overview,
+        reports.drift,
+        engines.ollama,
+        operations.admin(models, engines.ollama.models(), reports.overview.overview()),
+        operations.support(process, restart::complete),
+        operations.console(httpPort),
+        trust.certificates,
+        models.signatures,
+        reports.diagnosis,
+        reports.alerts,
+        trust.pairing,
+        operations.entries(httpPort, this::isReady));
   }
 
-  private <T extends Feature> T add(T feature) {
-    features.add(feature);
-    return feature;
-  }
-
-  private SharedParts sharedParts() {
-    NodeStatus status =
-        new NodeStatus(
-            cluster.id,
-            cluster.advertisement,
-            cluster.membership,
-            cluster.members,
-            cluster.channels::isOutOfReach,
-            requests.serving,
-            requests.local.executor(),
-            this::problems,
-            () -> isReady() ? httpUrl() : "",
-            cluster.runtime::nanos);
-    return new SharedParts(
-        config,
-        cluster.state,
-        shutdown,
-        cluster.runtime,
-        cluster.loops,
-        cluster.blocking,
-        cluster.id,
-        cluster.advertisement,
-        cluster.membership,
-        cluster.members,
-        cluster.decisions,
-        cluster.enrolled,
-        cluster.tls,
-        cluster.channels,
-        cluster.peers,
-        cluster.outbound,
-        cluster.traffic,
-        policy.store(),
-        policy.revocations,
-        policy.access,
-        cluster.proofs,
-        requests.routing,
-        requests.local.executor(),
-        config.executorConfig().workers(),
-        requests.local.models(),
-        requests.serving,
-        requests.forwarder,
-        requests.served,
-        requests.ingress,
-        () ->
-            cluster.certificates.describe(
-                status.now().toBuilder().addAllPairedComputers(pairedComputers.get()).build()),
-        this::problems,
-        events,
-        new NodeSecrets(config.data(), System.getenv(), cluster.seal));
-  }
-
-  private MeshServer startMeshServer(ApiWiring ports) throws IOException {
+  private MeshServer startMeshServer(ApiWiring ports, DirectoryFeature directory)
+      throws IOException {
     int maxBytes = config.request().maxBytes();
     List<PeerService> services = new ArrayList<>();
     services.add(
@@ -384,7 +280,8 @@ public final class Node implements AutoCloseable {
             address(config.mesh()),
             cluster.tls,
             cluster.enrolled,
-            cluster.channels.links(),
+            directory::findCaller,
+            cluster.links,
             requests.inFlight,
             services,
             join,
@@ -409,7 +306,7 @@ public final class Node implements AutoCloseable {
       problems.addAll(requests.problems());
       features.forEach(feature -> problems.addAll(feature.problems()));
     }
-    problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
+    problems.replaceAll(problem -> problem.reportedBy(name(), cluster.self.site()));
     return FrozenPolicy.explain(
         problems,
         policy.store().status(),
@@ -443,7 +340,7 @@ public final class Node implements AutoCloseable {
 
   /** The node's name, or the start of its id if it has none. */
   public String name() {
-    return cluster.name();
+    return cluster.self.name();
   }
 
   /** The address for other nodes. */

@@ -37,6 +37,8 @@ import io.rhizome.node.policy.quorum.BootstrapProposer;
 import io.rhizome.node.policy.quorum.DeliveredPolicy;
 import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.node.policy.quorum.PolicyFeature;
+import io.rhizome.node.policy.quorum.PolicyRecoveryPort;
+import io.rhizome.node.policy.quorum.PolicyService;
 import io.rhizome.node.policy.quorum.ProtectionAdvice;
 import io.rhizome.node.policy.quorum.QuorumConfig;
 import io.rhizome.node.policy.quorum.QuorumDependencies;
@@ -49,6 +51,8 @@ import io.rhizome.node.policy.quorum.peers.FeedPace;
 import io.rhizome.node.policy.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.policy.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.policy.quorum.peers.GrpcVoterTransport;
+import io.rhizome.node.policy.quorum.peers.PolicyFeedService;
+import io.rhizome.node.policy.quorum.peers.VotingEpoch;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
@@ -119,7 +123,7 @@ final class PolicyWiring {
             cluster.enrolled,
             this::trustedPolicy,
             verifier,
-            node -> cluster.channels.links().prices().isLeaf(cluster.traffic.siteOf(node)),
+            node -> cluster.links.prices().isLeaf(cluster.traffic.siteOf(node)),
             node ->
                 cluster
                     .membership
@@ -170,7 +174,10 @@ final class PolicyWiring {
     access =
         cluster.shutdown.add(
             Access.watching(
-                store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
+                store(),
+                cluster.self.region(),
+                cluster.runtime::nanos,
+                cluster.runtime::wallMillis));
     access.refuseDeleted(revocations::isDeleted);
     routing =
         PolicyRouting.watching(
@@ -190,7 +197,7 @@ final class PolicyWiring {
   }
 
   private boolean takesExcerpt(NodeId node) {
-    return cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node));
+    return cluster.links.prices().takesExcerpt(cluster.traffic.siteOf(node));
   }
 
   /** Returns a source of the addresses at which nodes that are out of contact may be. */
@@ -342,9 +349,7 @@ final class PolicyWiring {
             cluster.enrolled,
             farAdmissions::addTo,
             new VoterLinks(
-                cluster.channels.links()::isMetered,
-                cluster.channels.links()::dialsOutOnly,
-                cluster.channels.links()::prices),
+                cluster.links::isMetered, cluster.links::dialsOutOnly, cluster.links::prices),
             cluster.runtime),
         blocking);
   }
@@ -400,7 +405,11 @@ final class PolicyWiring {
         cluster.meshId, quorum, epochs, verifier, excerpts, this::takesExcerpt);
   }
 
-  PolicyFeature feature() {
+  /** Creates the feature, with the checks of proposals that other subjects contribute. */
+  PolicyFeature feature(
+      PolicyService.FarNodes farNodes,
+      PolicyService.VectorCheck vectors,
+      PolicyService.Losses losses) {
     Founding founding = cluster.enrollments.founding();
     BootstrapProposer founder =
         founding == null
@@ -412,26 +421,40 @@ final class PolicyWiring {
                 cluster.enrolled,
                 quorum.thread(),
                 cluster.runtime);
-    return new PolicyFeature(
-        cluster.id,
-        cluster.meshId,
-        quorum,
-        store,
-        first::isAwaited,
-        epochs,
+    RecoveryStart recovery =
         new RecoveryStart(
             quorum,
             verifier,
             revocations::current,
-            new GrpcEpochExchange(cluster.peers, epochs, blocking)::fetchPolicy),
+            new GrpcEpochExchange(cluster.peers, epochs, blocking)::fetchPolicy);
+    PolicyService service =
+        new PolicyService(
+            cluster.meshId,
+            node -> cluster.links.to(node).isMetered(),
+            store,
+            new PolicyRecoveryPort(epochs::current, recovery),
+            first::isAwaited,
+            revocations::current,
+            farNodes,
+            vectors,
+            losses);
+    PolicyFeedService feed =
+        new PolicyFeedService(
+            cluster.id,
+            quorum.store(),
+            new VotingEpoch(epochs, quorum::voterEpoch),
+            follower -> FeedPace.on(cluster.links.to(follower), access.strictestMaxAgeNanos()),
+            this::takesExcerpt,
+            excerpts::of,
+            quorum.thread());
+    return new PolicyFeature(
+        cluster.meshId,
+        quorum,
+        service,
+        feed,
         new EpochExchangeService(
             epochs, quorum.store()::status, this::policyForRecovery, cluster.blocking),
         voters,
-        follower ->
-            FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
-        node -> cluster.channels.links().to(node).isMetered(),
-        this::takesExcerpt,
-        excerpts::of,
         founder,
         cluster.members,
         () ->

@@ -136,6 +136,7 @@ final class ServingWiring {
     manifests =
         new ManifestResolver(
             local.models(), local.source(), cluster.signing, cluster.membership, serving.missing());
+    serving.missing().setFarMembers(cluster.membership.far());
     serving.missing().watch(policy.store());
     names = ModelNames.watching(policy.store(), serving::holders);
     served =
@@ -205,7 +206,7 @@ final class ServingWiring {
       StatsdExport export =
           cluster.shutdown.add(
               new StatsdExport(
-                  server, settings.statsdFlavor(), cluster.name(), StatsdExport.PERIOD));
+                  server, settings.statsdFlavor(), cluster.self.name(), StatsdExport.PERIOD));
       cluster.shutdown.add(
           cluster.runtime.every(StatsdExport.PERIOD, () -> export.mirror(metrics.scrape())));
     }
@@ -244,6 +245,7 @@ final class ServingWiring {
                         cluster.channels.calls(Lane.BULK), cluster.blocking, relayRules),
                     cluster.signing,
                     cluster.membership,
+                    cluster.membership.far(),
                     cluster.advertisement::setModels,
                     admission::requestsWait,
                     cluster.runtime)));
@@ -301,7 +303,7 @@ final class ServingWiring {
                     OtlpTracing.QUEUE_BYTES,
                     DiskQueue.WhenFull.DROP_OLDEST),
                 cluster.id.toString(),
-                cluster.name(),
+                cluster.self.name(),
                 cluster.outbound,
                 cluster.runtime));
   }

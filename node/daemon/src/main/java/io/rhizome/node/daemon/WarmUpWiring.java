@@ -253,6 +253,7 @@ final class WarmUpWiring {
                   FREE_PORT,
                   tls,
                   mesh,
+                  peer -> CompletableFuture.completedFuture(null),
                   channels.links(),
                   inFlight,
                   List.of(new ForwardService(id, serving, loops).asPeerService(MAX_BYTES)),

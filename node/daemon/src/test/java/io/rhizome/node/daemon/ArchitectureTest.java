@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.daemon;
 
-import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -10,16 +9,13 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
-import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
-import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -28,7 +24,6 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.mesh.feature.FeatureContext;
 import io.rhizome.node.serving.dispatch.Serving;
 import java.security.SecureRandom;
 import java.util.Random;
@@ -121,8 +116,7 @@ class ArchitectureTest {
           .and()
           .areTopLevelClasses()
           .should()
-          .haveNameMatching(
-              ".*[.](Node|SharedParts|RequestsForPlacement|[A-Za-z]+Wiring|package-info)");
+          .haveNameMatching(".*[.](Node|RequestsForPlacement|[A-Za-z]+Wiring|package-info)");
 
   @ArchTest
   static final ArchRule hasNoCyclesBetweenPackages =
@@ -159,12 +153,12 @@ class ArchitectureTest {
                           "[gs]et(Takes(Origins|NoFarNodes|Handovers)|RanksDuties|ProxiedNeedKeys)")));
 
   @ArchTest
-  static final ArchRule usesRolloutsThroughNodeOnly =
+  static final ArchRule usesRolloutsThroughTheWiringOnly =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.rhizome.node.models.rollout")
           .and()
-          .doNotBelongToAnyOf(Node.class, SharedParts.class)
+          .doNotBelongToAnyOf(Node.class, ModelsWiring.class)
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.rhizome.node.models.rollout");
@@ -254,21 +248,18 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(uses(NodeRuntime.class.getName(), "system|<init>"));
 
+  /** A class takes the parts that it uses as arguments, and never a wiring class that has them. */
   @ArchTest
-  static final ArchRule givesFeaturesOnlyThePartsThatTheyUse =
-      methods()
+  static final ArchRule keepsTheWiringOutOfFeatures =
+      noClasses()
           .that()
-          .areDeclaredInClassesThat()
-          .areInterfaces()
-          .and()
-          .areDeclaredInClassesThat()
-          .areAssignableTo(FeatureContext.class)
-          .and()
-          .areNotDeclaredIn(FeatureContext.class)
-          .should(be(describe("used", (JavaMethod part) -> !part.getAccessesToSelf().isEmpty())));
+          .resideOutsideOfPackage("io.rhizome.node.daemon")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.rhizome.node.daemon");
 
   @ArchTest
-  static final ArchRule givesFeaturesTheirStateFilesThroughTheContext =
+  static final ArchRule getsStateFilesFromTheWiring =
       noClasses()
           .that()
           .resideOutsideOfPackages(
@@ -279,7 +270,7 @@ class ArchitectureTest {
           .accessTargetWhere(uses(NodeConfig.class.getName(), "data"));
 
   @ArchTest
-  static final ArchRule givesFeaturesTheirConnectionsThroughTheContext =
+  static final ArchRule getsConnectionsFromTheWiring =
       noClasses()
           .that()
           .resideOutsideOfPackages(

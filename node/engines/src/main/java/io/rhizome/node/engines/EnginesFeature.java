@@ -3,13 +3,17 @@ package io.rhizome.node.engines;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
@@ -22,38 +26,52 @@ public final class EnginesFeature implements Feature {
   /** A crash loses the speeds of this long. A node that stops saves them all. */
   private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
 
-  private final EnginesContext node;
+  private final ThisNode self;
+  private final NodeConfig config;
+  private final EventSink events;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
+  private final Executor blocking;
   private final EngineRegistry engines;
   private volatile List<Problem> outages = List.of();
 
-  public EnginesFeature(EnginesContext node, EngineRegistry engines) {
-    this.node = node;
+  public EnginesFeature(
+      ThisNode self,
+      NodeConfig config,
+      EngineRegistry engines,
+      EventSink events,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking) {
+    this.self = self;
+    this.config = config;
+    this.events = events;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
+    this.blocking = blocking;
     this.engines = engines;
   }
 
   @Override
   public void start() {
-    Map<String, String> labels = node.advertisement().labels();
-    EngineOutages watch =
-        new EngineOutages(
-            labels.getOrDefault("name", node.id().shortName()),
-            labels.getOrDefault("site", ""),
-            node.events());
-    node.every(
-        INTERVAL,
-        () -> outages = watch.update(node.runtime().nanos(), engines.faults(), engines.urls()));
-    node.every(SAVE_INTERVAL, engines::saveSpeeds);
-    startSearch(node.config());
+
+    EngineOutages watch = new EngineOutages(self.name(), self.site(), events);
+    shutdown.add(
+        runtime.every(
+            INTERVAL,
+            () -> outages = watch.update(runtime.nanos(), engines.faults(), engines.urls())));
+    shutdown.add(runtime.every(SAVE_INTERVAL, engines::saveSpeeds));
+    startSearch();
   }
 
   /** Searches once before the node is ready, so that it then lists the models of its machine. */
-  private void startSearch(NodeConfig config) {
+  private void startSearch() {
     List<Integer> own = List.of(config.http().port(), config.api().port(), config.mesh().port());
     List<Integer> ports =
         config.engineSearch().ports().stream().filter(port -> !own.contains(port)).toList();
     engines.search(ports);
     if (!ports.isEmpty() && config.engineSearch().repeat()) {
-      node.every(EngineSearch.INTERVAL, () -> engines.search(ports));
+      shutdown.add(runtime.every(EngineSearch.INTERVAL, () -> engines.search(ports)));
     }
   }
 
@@ -66,7 +84,7 @@ public final class EnginesFeature implements Feature {
   public List<PublicService> publicServices() {
     return List.of(
         PublicService.of(new EngineService(engines), EngineService.PERMISSIONS)
-            .blockingOn(node.blocking()));
+            .blockingOn(blocking));
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.mesh.members.EngineResidency;
-import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.download.ModelDownloads;
 import io.rhizome.node.models.download.ModelFetcher;
 import io.rhizome.node.models.download.ModelPorts;
@@ -119,7 +118,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.store = store;
     this.inventory = inventory;
     this.tracker = new LoadTracker(ports.runtime()::nanos);
-    this.peers = new TransferPeers(ports.membership());
+    this.peers = new TransferPeers(ports.membership(), ports.far());
     RunningFetches running = new RunningFetches(store);
     this.fetcher = new ModelFetcher(config, store, ports, peers, running, transfers);
     this.engine =
@@ -556,11 +555,6 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public void setWays(BiFunction<NodeId, String, List<NodeId>> relays) {
     peers.setWays(relays);
-  }
-
-  /** Lets a leaf fetch from the holders at other leaves, and give files to them. */
-  public void setFarMembers(FarMembers far) {
-    peers.setFarMembers(far);
   }
 
   /**

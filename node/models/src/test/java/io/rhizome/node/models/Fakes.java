@@ -21,6 +21,7 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.download.ChunkRange;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.download.PeerDirectory;
@@ -105,6 +106,7 @@ public final class Fakes {
                 new Source(),
                 Fakes::trusted,
                 new Membership()::view,
+                FarMembers.none(),
                 held -> {},
                 () -> false,
                 NodeRuntime.system()));

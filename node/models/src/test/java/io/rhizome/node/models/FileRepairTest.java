@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.FileVerification.State;
 import io.rhizome.node.models.download.ChunkRange;
 import io.rhizome.node.models.download.ModelPorts;
@@ -60,6 +61,7 @@ class FileRepairTest {
                 source,
                 Fakes::trusted,
                 membership::view,
+                FarMembers.none(),
                 held -> {},
                 () -> false,
                 NodeRuntime.system()));

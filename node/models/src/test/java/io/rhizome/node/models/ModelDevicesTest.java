@@ -13,6 +13,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.DeviceChoice.Placement;
 import io.rhizome.node.executor.devices.DeviceChoice.Shortfall;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.loading.GpuFallback;
 import io.rhizome.node.models.loading.SlowedVersions;
@@ -68,6 +69,7 @@ class ModelDevicesTest {
             source,
             Fakes::trusted,
             membership::view,
+            FarMembers.none(),
             held -> {},
             () -> false,
             NodeRuntime.system()));

@@ -16,6 +16,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.download.ChunkRange;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.download.SwarmCalls;
@@ -657,6 +658,7 @@ class ModelsTest {
             from,
             Fakes::trusted,
             membership::view,
+            FarMembers.none(),
             advertised::add,
             () -> false,
             NodeRuntime.system()));

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.names.ModelNames;
@@ -53,6 +54,7 @@ class NamedModelsTest {
                 new Fakes.Source(),
                 Fakes::trusted,
                 members::view,
+                FarMembers.none(),
                 held -> {},
                 () -> false,
                 NodeRuntime.system()));

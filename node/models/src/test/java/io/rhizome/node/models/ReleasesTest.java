@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.download.ReleaseHolders;
 import io.rhizome.node.models.support.ModelException;
@@ -55,6 +56,7 @@ final class ReleasesTest {
                 source,
                 Fakes::trusted,
                 membership::view,
+                FarMembers.none(),
                 held -> {},
                 () -> false,
                 NodeRuntime.system()));

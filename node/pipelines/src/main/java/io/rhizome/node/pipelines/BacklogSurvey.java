@@ -6,10 +6,15 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.ThisNode;
+import io.rhizome.node.mesh.identity.OperatorProofs;
 import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.pipelines.sinks.SinkQueue;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.resources.BacklogLosses;
@@ -28,16 +33,33 @@ final class BacklogSurvey {
   /** A node counts as silent after this time, which ends before a command's call does. */
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
-  private final PipelinesContext node;
+  private final ThisNode self;
+  private final KnownMembers members;
+  private final PeerCalls peers;
+  private final PolicyStore policy;
+  private final OperatorProofs proofs;
+  private final NodeRuntime runtime;
   private final PipelineDriver driver;
 
-  BacklogSurvey(PipelinesContext node, PipelineDriver driver) {
-    this.node = node;
+  BacklogSurvey(
+      ThisNode self,
+      PipelineDriver driver,
+      KnownMembers members,
+      PeerCalls peers,
+      PolicyStore policy,
+      OperatorProofs proofs,
+      NodeRuntime runtime) {
+    this.self = self;
+    this.members = members;
+    this.peers = peers;
+    this.policy = policy;
+    this.proofs = proofs;
+    this.runtime = runtime;
     this.driver = driver;
   }
 
   String nodeName() {
-    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+    return self.name();
   }
 
   Backlogs own() {
@@ -64,7 +86,7 @@ final class BacklogSurvey {
     own.addAllBacklogs(driver.setAside().list());
     own.getBacklogsBuilderList().forEach(backlog -> backlog.setNode(nodeName()));
     if (!driver.knowsAllQueues()) {
-      own.putSilentNodes(nodeName(), node.traffic().site());
+      own.putSilentNodes(nodeName(), self.site());
     }
     return own.build();
   }
@@ -73,7 +95,7 @@ final class BacklogSurvey {
   CompletableFuture<Backlogs> list(ListBacklogsRequest request) {
     String id = request.getNodeId();
     List<CompletableFuture<Backlogs>> parts =
-        node.members().all().stream()
+        members.all().stream()
             .filter(member -> id.isEmpty() || id.equals(member.id().toString()))
             .map(this::ask)
             .toList();
@@ -87,19 +109,19 @@ final class BacklogSurvey {
   }
 
   private CompletableFuture<Backlogs> ask(KnownMember member) {
-    if (member.id().equals(node.id())) {
+    if (member.id().equals(self.id())) {
       return CompletableFuture.completedFuture(own());
     }
     Backlogs silent = Backlogs.newBuilder().putSilentNodes(member.name(), member.site()).build();
     CompletableFuture<Backlogs> answer =
-        node.peers()
+        peers
             .call(
                 member.id(),
                 PipelinePeerServiceGrpc.getListBacklogsMethod(),
                 ListBacklogsRequest.getDefaultInstance(),
                 PeerCalls.within(LIMIT))
             .exceptionally(failure -> silent);
-    return node.runtime().completeOnTimeout(answer, silent, LIMIT);
+    return runtime.completeOnTimeout(answer, silent, LIMIT);
   }
 
   /**
@@ -111,7 +133,7 @@ final class BacklogSurvey {
         proposal.changes().stream()
             .anyMatch(change -> change.key().kind().equals(Kind.PIPELINE.text()));
     if (ofPipelines && isSignedByOperator(proposal)) {
-      BacklogLosses losses = new BacklogLosses(node.policy().snapshot(), proposal.changes());
+      BacklogLosses losses = new BacklogLosses(policy.snapshot(), proposal.changes());
       if (losses.arePossible()) {
         return list(ListBacklogsRequest.getDefaultInstance()).thenApply(losses::among);
       }
@@ -124,11 +146,8 @@ final class BacklogSurvey {
       return false;
     }
     NodeId signer = NodeId.parse(proposal.proof().subject());
-    return node.proofs()
-        .isSignedByOperator(
-            signer.bytes(),
-            proposal.signedBytes().toArray(),
-            proposal.proof().signature().toArray());
+    return proofs.isSignedByOperator(
+        signer.bytes(), proposal.signedBytes().toArray(), proposal.proof().signature().toArray());
   }
 
   /** Deletes set-aside queues of this node, and returns them. */
@@ -161,7 +180,7 @@ final class BacklogSurvey {
             backlog ->
                 ProblemKind.PIPELINE_SINK.of(
                     backlog.getPipeline() + "/" + backlog.getSink(),
-                    node.traffic().site(),
+                    self.site(),
                     "on " + nodeName() + ", " + SetAsideQueues.describe(backlog),
                     "apply the pipeline with %s, which then gets them; or delete them: `rhizome pipeline discard %s --sink %s --on %s --force`"
                         .formatted(

@@ -14,7 +14,7 @@ import io.rhizome.mesh.v1.PipelineDevices;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.mesh.v1.SessionNotes;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.pipelines.previous.PreviousQueues;
@@ -22,10 +22,13 @@ import io.rhizome.node.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.pipelines.steps.CalledPipeline;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.node.policy.resources.PipelineSpec;
+import io.rhizome.node.serving.api.ServedModels;
+import io.rhizome.node.serving.ingress.Ingress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -33,7 +36,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -48,13 +50,19 @@ import org.slf4j.LoggerFactory;
  * Keeps this node's pipelines in line with policy, and exchanges their claims once a second. All
  * changes happen on one thread. Thread-safe; only {@link #close} blocks.
  */
-final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
+public final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PipelineDriver.class);
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final String KIND = Kind.PIPELINE.text();
   private static final Duration CLAIM_LIMIT = Duration.ofSeconds(2);
 
-  private final PipelinesContext node;
+  private final NodeId self;
+  private final LocalPipelines local;
+  private final PeerCalls peers;
+  private final PolicyStore store;
+  private final ServedModels served;
+  private final Ingress ingress;
+  private final NodeRuntime runtime;
   private final PipelineSites sites;
   private final RunFactory factory;
   private final SetAsideQueues setAside;
@@ -62,23 +70,33 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private final ParsedResources<Optional<PipelineSpec>> parsed =
       new ParsedResources<>(KIND, PipelineDriver::parse);
   private final AtomicBoolean policyChanged = new AtomicBoolean();
-  private volatile SortedMap<String, LocalPipeline> pipelines = new TreeMap<>();
   private volatile boolean everUsed;
   private volatile boolean stopping;
   private volatile boolean scanned;
   private volatile Consumer<LocalPipeline> afterRound = pipeline -> {};
 
-  /** The names of the Pipeline documents from which {@link #pipelines} was made. */
-  private volatile Set<String> applied = Set.of();
-
   /** The end of the time in which this node runs no source, because it hands over its queues. */
   private @Nullable Long heldUntilNanos;
 
-  PipelineDriver(PipelinesContext node, PipelineSites sites, Consumer<Sighting> alerts) {
-    this.node = node;
-    this.sites = sites;
-    rounds = node.runtime().rounds("pipelines", this);
-    this.factory = new RunFactory(node, () -> pipelines, this::hasOpenedMessages, alerts);
+  public PipelineDriver(
+      NodeId self,
+      LocalPipelines local,
+      RunFactory factory,
+      PeerCalls peers,
+      PolicyStore store,
+      ServedModels served,
+      Ingress ingress,
+      NodeRuntime runtime) {
+    this.self = self;
+    this.local = local;
+    this.peers = peers;
+    this.store = store;
+    this.served = served;
+    this.ingress = ingress;
+    this.runtime = runtime;
+    sites = factory.sites();
+    rounds = runtime.rounds("pipelines", this);
+    this.factory = factory;
     this.setAside = new SetAsideQueues(factory.queueDirectory());
   }
 
@@ -92,7 +110,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     everUsed = Files.exists(factory.queueDirectory());
     var unused =
         PolicyWatcher.ofKinds(
-            node.policy(),
+            store,
             KIND::equals,
             policy -> {
               if (everUsed || !policy.list(KIND).isEmpty()) {
@@ -118,10 +136,10 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     if (stopping) {
       return;
     }
-    PolicySnapshot policy = node.policy().snapshot();
+    PolicySnapshot policy = store.snapshot();
     Map<String, Optional<PipelineSpec>> specs = parsed.of(policy);
     SortedMap<String, LocalPipeline> next = new TreeMap<>();
-    for (LocalPipeline old : pipelines.values()) {
+    for (LocalPipeline old : local.all().values()) {
       if (Optional.of(old.spec).equals(specs.get(old.spec.name()))) {
         next.put(old.spec.name(), old);
       } else {
@@ -143,10 +161,8 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
                 next.computeIfAbsent(
                     spec.name(),
                     name ->
-                        new LocalPipeline(
-                            spec, pipelines.get(name), factory, node.runtime().nanos())));
-    pipelines = next;
-    applied = Set.copyOf(specs.keySet());
+                        new LocalPipeline(spec, local.all().get(name), factory, runtime.nanos())));
+    local.replace(next, specs.keySet());
     offerAsModels();
     // Version 0 means that the node has no complete policy yet.
     if (policy.version() > 0) {
@@ -164,33 +180,26 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private void offerAsModels() {
     Map<String, CalledPipeline> called = new HashMap<>();
     Map<String, String> firstSteps = new HashMap<>();
-    for (LocalPipeline pipeline : pipelines.values()) {
+    for (LocalPipeline pipeline : local.all().values()) {
       PipelineSpec spec = pipeline.spec;
       if (spec.source() == null) {
         called.put(spec.name(), factory.called(spec, pipeline.stats));
         firstSteps.put(spec.name(), spec.steps().get(0).model());
       }
     }
-    node.served().setFirstSteps(firstSteps);
-    node.ingress().setComposedModels(called);
+    served.setFirstSteps(firstSteps);
+    ingress.setComposedModels(called);
   }
 
   /** All pipelines that this release can read, by name. */
   SortedMap<String, LocalPipeline> pipelines() {
-    return pipelines;
+    return local.all();
   }
 
   /** False while the disk may have results that are neither in an open queue nor set aside. */
   boolean knowsAllQueues() {
     return !everUsed
-        || (scanned && pipelines.values().stream().allMatch(LocalPipeline::hasReadQueues));
-  }
-
-  /** True if the messages of all pipelines in policy are in open queues, or if it has none. */
-  private boolean hasOpenedMessages() {
-    return node.policy().snapshot().list(KIND).keySet().stream()
-            .allMatch(key -> applied.contains(key.name()))
-        && pipelines.values().stream().noneMatch(LocalPipeline::hasUnopenedMessages);
+        || (scanned && local.all().values().stream().allMatch(LocalPipeline::hasReadQueues));
   }
 
   PreviousQueues previousQueues() {
@@ -208,18 +217,18 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
 
   /** Gives up all pipelines, and takes none for this long. Call it on {@link #thread}. */
   void holdSources(Duration time) {
-    heldUntilNanos = node.runtime().nanos() + time.toNanos();
+    heldUntilNanos = runtime.nanos() + time.toNanos();
     runRound();
   }
 
   /** Call it on {@link #thread}. */
   boolean holdsSources() {
-    return stopping || (heldUntilNanos != null && node.runtime().nanos() - heldUntilNanos < 0);
+    return stopping || (heldUntilNanos != null && runtime.nanos() - heldUntilNanos < 0);
   }
 
   @Override
   public boolean hasWork() {
-    return !stopping && !pipelines.isEmpty();
+    return !stopping && !local.all().isEmpty();
   }
 
   @Override
@@ -230,14 +239,14 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   @Override
   public void runRound() {
     Map<NodeId, PipelineClaims.Builder> claims = new HashMap<>();
-    for (LocalPipeline pipeline : pipelines.values()) {
+    for (LocalPipeline pipeline : local.all().values()) {
       List<NodeId> candidates =
           pipeline.spec.source() == null ? List.of() : sites.candidates(pipeline.spec);
       pipeline.setWithoutNode(
           pipeline.spec.source() != null
               && candidates.isEmpty()
-              && sites.isAtSite(pipeline.spec, node.id()));
-      long now = node.runtime().nanos();
+              && sites.isAtSite(pipeline.spec, self));
+      long now = runtime.nanos();
       Optional<MessageSerials> serials = pipeline.messageIds.onRound(now);
       Claim claim =
           (holdsSources() ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
@@ -248,7 +257,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       Optional<SessionNotes> session =
           Optional.ofNullable(pipeline.session).map(SessionKeeper::onRound);
       Optional<CameraPin> pin =
-          pipeline.pin.onRound(now, pipeline.spec, candidates, node.id(), claim != null);
+          pipeline.pin.onRound(now, pipeline.spec, candidates, self, claim != null);
       if (!stopping) {
         afterRound.accept(pipeline);
       }
@@ -261,7 +270,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         }
       }
       for (NodeId peer : candidates) {
-        if (peer.equals(node.id()) || (claim == null && !moving && pin.isEmpty())) {
+        if (peer.equals(self) || (claim == null && !moving && pin.isEmpty())) {
           continue;
         }
         PipelineClaims.Builder toPeer =
@@ -284,16 +293,15 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
 
   /** A lost claim needs no handling: the next round sends another, or the lease ends. */
   private void send(NodeId peer, PipelineClaims.Builder claims) {
-    long askedNanos = node.runtime().nanos();
+    long askedNanos = runtime.nanos();
     CompletableFuture<PipelineClaimsReceived> answer =
-        node.peers()
-            .call(
-                peer,
-                PipelinePeerServiceGrpc.getClaimMethod(),
-                claims.build(),
-                PeerCalls.within(CLAIM_LIMIT));
+        peers.call(
+            peer,
+            PipelinePeerServiceGrpc.getClaimMethod(),
+            claims.build(),
+            PeerCalls.within(CLAIM_LIMIT));
     for (String name : claims.getByPipelineMap().keySet()) {
-      LocalPipeline pipeline = pipelines.get(name);
+      LocalPipeline pipeline = local.all().get(name);
       if (pipeline != null && pipeline.formerOwners.list().contains(peer)) {
         var unused =
             answer.thenAcceptAsync(
@@ -338,40 +346,40 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private @Nullable SessionKeeper sessionOf(String name) {
-    LocalPipeline pipeline = pipelines.get(name);
+    LocalPipeline pipeline = local.all().get(name);
     return pipeline == null ? null : pipeline.session;
   }
 
   /** A node that stops moves nothing, so nobody needs to wait for it. */
   private boolean isUnfinished(String name) {
-    LocalPipeline pipeline = pipelines.get(name);
+    LocalPipeline pipeline = local.all().get(name);
     return pipeline != null && !stopping && pipeline.mayHaveMessages();
   }
 
   /** A node of the pipeline's former site can give a first pin, but cannot replace one. */
   private void onPin(NodeId from, String name, CameraPin pin) {
-    LocalPipeline pipeline = pipelines.get(name);
+    LocalPipeline pipeline = local.all().get(name);
     if (pipeline != null && sites.checkRights(pipeline.spec, from).isEmpty()) {
       pipeline.pin.onPin(pipeline.spec, pin, sites.mayHaveRun(pipeline.spec, from));
     }
   }
 
   private void onMoving(NodeId from, String name) {
-    LocalPipeline pipeline = pipelines.get(name);
+    LocalPipeline pipeline = local.all().get(name);
     if (pipeline != null && sites.checkResultSender(pipeline.spec, from).isEmpty()) {
-      pipeline.tellOwner(former -> former.onAnnouncement(node.runtime().nanos(), from));
+      pipeline.tellOwner(former -> former.onAnnouncement(runtime.nanos(), from));
     }
   }
 
   private void onClaim(NodeId from, String name, Claim claim, PipelineClaims all) {
     MessageSerials serials = all.getSerialsMap().get(name);
-    LocalPipeline pipeline = pipelines.get(name);
+    LocalPipeline pipeline = local.all().get(name);
     if (pipeline != null
         && !stopping
         && (claim == Claim.RELEASED
             ? sites.mayHaveRun(pipeline.spec, from)
             : sites.mayClaim(pipeline.spec, from))) {
-      long now = node.runtime().nanos();
+      long now = runtime.nanos();
       if (serials != null) {
         pipeline.messageIds.onNotes(now, serials);
       }
@@ -393,13 +401,13 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   /** Stops all sources and sinks for good. The queues stay on disk. */
   void stopWork() {
     stopping = true;
-    rounds.execute(() -> pipelines.values().forEach(LocalPipeline::close));
+    rounds.execute(() -> local.all().values().forEach(LocalPipeline::close));
   }
 
   @Override
   public void close() {
     stopping = true;
     rounds.close();
-    pipelines.values().forEach(LocalPipeline::close);
+    local.all().values().forEach(LocalPipeline::close);
   }
 }

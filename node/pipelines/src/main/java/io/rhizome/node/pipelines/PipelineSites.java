@@ -24,7 +24,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Answers where a pipeline may run, and where its inputs and results may be. Thread-safe. */
-record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing, ModelNames names) {
+public record PipelineSites(
+    Supplier<MembershipView> membership, PolicyRouting routing, ModelNames names) {
 
   /** The usable nodes of a pipeline's site that may become its owner, in rendezvous order. */
   List<NodeId> candidates(PipelineSpec spec) {

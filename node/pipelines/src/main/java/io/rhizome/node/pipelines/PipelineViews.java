@@ -11,6 +11,7 @@ import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.resources.BacklogLosses;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.node.policy.resources.PipelineSpec;
@@ -56,14 +57,18 @@ final class PipelineViews {
   private final Map<String, NodeId> lastOwners = new ConcurrentHashMap<>();
 
   PipelineViews(
-      PipelinesContext node,
+      NodeId self,
       PipelineSites sites,
-      Supplier<SortedMap<String, LocalPipeline>> pipelines) {
-    self = node.id();
-    peers = node.peers();
-    blocking = node.blocking();
-    runtime = node.runtime();
-    policy = () -> node.policy().snapshot();
+      Supplier<SortedMap<String, LocalPipeline>> pipelines,
+      PeerCalls peers,
+      PolicyStore store,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.self = self;
+    this.peers = peers;
+    this.blocking = blocking;
+    this.runtime = runtime;
+    policy = store::snapshot;
     this.sites = sites;
     this.pipelines = pipelines;
   }

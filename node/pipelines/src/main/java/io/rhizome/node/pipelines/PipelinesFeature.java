@@ -2,19 +2,26 @@
 package io.rhizome.node.pipelines;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.identity.OperatorProofs;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.pipelines.previous.PreviousQueues;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.v1.ListPipelinesRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.concurrent.Executor;
 
 /** Processes cameras and sensors where they are, as the Pipeline documents of policy ask. */
 public final class PipelinesFeature implements Feature {
@@ -24,19 +31,26 @@ public final class PipelinesFeature implements Feature {
   private final PipelineViews views;
   private final BacklogSurvey survey;
   private final QueueHandover handover;
-  private volatile Consumer<Sighting> alerts = seen -> {};
 
-  public PipelinesFeature(PipelinesContext node) {
-    PipelineSites sites = new PipelineSites(node.membership(), node.routing(), node.names());
-    driver = node.shutdown().add(new PipelineDriver(node, sites, seen -> alerts.accept(seen)));
-    views = new PipelineViews(node, sites, driver::pipelines);
-    survey = new BacklogSurvey(node, driver);
-    handover = new QueueHandover(node, driver, sites, views, survey);
-  }
-
-  /** Tells a listener, which must not block, what the pipelines of this node see. */
-  public void reportSightings(Consumer<Sighting> listener) {
-    alerts = listener;
+  public PipelinesFeature(
+      ThisNode self,
+      PipelineDriver driver,
+      PipelineSites sites,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      PolicyStore policy,
+      OperatorProofs proofs,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.driver = driver;
+    views =
+        new PipelineViews(self.id(), sites, driver::pipelines, peers, policy, runtime, blocking);
+    survey = new BacklogSurvey(self, driver, members, peers, policy, proofs, runtime);
+    handover =
+        new QueueHandover(
+            self.id(), driver, sites, views, survey, membership, enrolled, peers, runtime::nanos);
   }
 
   /** Names the queued results that a proposal would leave without their sinks. Does not block. */

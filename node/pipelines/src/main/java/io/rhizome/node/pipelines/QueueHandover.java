@@ -10,10 +10,12 @@ import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.mesh.v1.QueuedResults;
 import io.rhizome.mesh.v1.QueuedResultsTaken;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.pipelines.previous.PreviousQueues;
 import io.rhizome.node.pipelines.sinks.SinkQueue;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.resources.BacklogLosses;
 import io.rhizome.node.policy.resources.PipelineSpec;
 import io.rhizome.v1.Backlog;
@@ -34,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +58,11 @@ final class QueueHandover {
   private static final int BATCH_RESULTS = 1_024;
   private static final long BATCH_BYTES = 256 << 10;
 
-  private final PipelinesContext node;
+  private final NodeId self;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final PeerCalls peers;
+  private final LongSupplier nanoClock;
   private final PipelineDriver driver;
   private final PipelineSites sites;
   private final PipelineViews views;
@@ -68,12 +75,20 @@ final class QueueHandover {
   private final Map<String, String> obstacles = new HashMap<>();
 
   QueueHandover(
-      PipelinesContext node,
+      NodeId self,
       PipelineDriver driver,
       PipelineSites sites,
       PipelineViews views,
-      BacklogSurvey survey) {
-    this.node = node;
+      BacklogSurvey survey,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      LongSupplier nanoClock) {
+    this.self = self;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.peers = peers;
+    this.nanoClock = nanoClock;
     this.driver = driver;
     this.sites = sites;
     this.views = views;
@@ -97,7 +112,7 @@ final class QueueHandover {
     for (LocalPipeline pipeline : driver.pipelines().values()) {
       PipelineSpec spec = pipeline.spec;
       List<NodeId> heirs = heirs(spec);
-      if (spec.source() != null && heirs.isEmpty() && sites.candidates(spec).contains(node.id())) {
+      if (spec.source() != null && heirs.isEmpty() && sites.candidates(spec).contains(self)) {
         left.addStrandedPipelines(spec.name());
       }
       for (SinkQueue queue : pipeline.queues()) {
@@ -123,7 +138,7 @@ final class QueueHandover {
 
   /** Moves or runs the messages of a pipeline that this node does not own. Call it each round. */
   void moveMessages(LocalPipeline pipeline) {
-    long now = node.runtime().nanos();
+    long now = nanoClock.getAsLong();
     boolean overdue = pipeline.strandedNanos(now) >= OWNER_WAIT.toNanos();
     String key = key(pipeline.spec.name(), BacklogLosses.OWN_MESSAGES);
     if (!pipeline.hasStrandedMessages() || moving.contains(key)) {
@@ -153,9 +168,9 @@ final class QueueHandover {
 
   /** True if no owner can take a pipeline's messages: it has left this site, or runs on 0.6. */
   private boolean mustRunHere(PipelineSpec spec, List<NodeId> owners) {
-    MembershipView view = node.membership().get();
-    return sites.checkRights(spec, node.id()).isEmpty()
-        && (!sites.mayHaveRun(spec, node.id())
+    MembershipView view = membership.get();
+    return sites.checkRights(spec, self).isEmpty()
+        && (!sites.mayHaveRun(spec, self)
             || owners.stream()
                 .flatMap(owner -> view.member(owner).stream())
                 .anyMatch(PreviousQueues::lacksQueues));
@@ -166,9 +181,9 @@ final class QueueHandover {
   }
 
   private List<NodeId> heirs(PipelineSpec spec) {
-    MembershipView view = node.membership().get();
+    MembershipView view = membership.get();
     return sites.candidates(spec).stream()
-        .filter(peer -> !peer.equals(node.id()))
+        .filter(peer -> !peer.equals(self))
         .filter(peer -> view.member(peer).filter(NodeAdvertisement::isRetiring).isEmpty())
         .toList();
   }
@@ -270,7 +285,7 @@ final class QueueHandover {
             QueuedResults.newBuilder().setPipeline(pipeline.spec.name()).setSink(sink);
         batch.records().forEach(result -> results.addResults(ByteString.copyFrom(result)));
         var unused =
-            node.peers()
+            peers
                 .call(
                     heirs.getFirst(),
                     PipelinePeerServiceGrpc.getTakeResultsMethod(),
@@ -301,7 +316,7 @@ final class QueueHandover {
     private void tryNextHeir(Throwable failure) {
       NodeId heir = heirs.removeFirst();
       refusals.add(
-          node.enrolled().current().name(heir).orElse(heir.shortName())
+          enrolled.current().name(heir).orElse(heir.shortName())
               + ": "
               + Objects.requireNonNullElse(
                   Status.fromThrowable(failure).getDescription(), failure.toString()));
@@ -319,10 +334,10 @@ final class QueueHandover {
     if (driver.holdsSources()) {
       throw refusal("it is leaving too");
     }
-    if (!sites.candidates(pipeline.spec).contains(node.id())) {
+    if (!sites.candidates(pipeline.spec).contains(self)) {
       throw refusal("it may not run the pipeline");
     }
-    views.requireAllowedAt(pipeline.spec, node.id());
+    views.requireAllowedAt(pipeline.spec, self);
     Optional<String> denialReason = sites.checkResultSender(pipeline.spec, sender);
     if (denialReason.isPresent()) {
       throw refusal("it takes no results from " + denialReason.get());
@@ -348,10 +363,10 @@ final class QueueHandover {
     try {
       pipeline.openMessages().addMoved(records);
     } catch (IOException e) {
-      pipeline.tellOwner(former -> former.onRefused(node.runtime().nanos(), sender));
+      pipeline.tellOwner(former -> former.onRefused(nanoClock.getAsLong(), sender));
       throw e;
     }
-    pipeline.tellOwner(former -> former.onMessages(node.runtime().nanos(), sender));
+    pipeline.tellOwner(former -> former.onMessages(nanoClock.getAsLong(), sender));
   }
 
   private static StatusRuntimeException refusal(String reason) {

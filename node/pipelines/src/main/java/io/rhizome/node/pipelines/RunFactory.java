@@ -5,9 +5,10 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.RefusedException;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.pipelines.mqtt.Brokers;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.pipelines.mqtt.SessionWatch;
 import io.rhizome.node.pipelines.objects.ObjectWatch;
 import io.rhizome.node.pipelines.previous.PreviousQueues;
@@ -30,68 +31,83 @@ import io.rhizome.node.pipelines.steps.StepInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.pipelines.steps.StepRun;
 import io.rhizome.node.policy.access.Caller;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.resources.PipelineSpec;
 import io.rhizome.node.serving.ingress.RequestHints;
 import io.rhizome.node.serving.ingress.Sender;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the parts of a pipeline to this node. */
-final class RunFactory {
+public final class RunFactory {
   /** The inputs of all sources get one part in this many of the heap. */
   private static final int HEAP_PARTS = 8;
 
   final PreviousQueues previousQueues;
 
-  private final PipelinesContext node;
+  private final ThisNode self;
+  private final Duration timeout;
+  private final Path directory;
+  private final StateDirectory state;
+  private final PolicyEnrolledMembers enrolled;
+  private final EventSink events;
   private final Outlets outlets;
   private final InputMemory memory;
   private final PipelineSites sites;
   private final IngressCalls.Dependencies calls;
 
-  private final Supplier<Map<String, LocalPipeline>> pipelines;
+  private final LocalPipelines pipelines;
   private final Consumer<Sighting> alerts;
 
-  RunFactory(
-      PipelinesContext node,
-      Supplier<Map<String, LocalPipeline>> pipelines,
-      BooleanSupplier messagesOpen,
+  /**
+   * Creates the factory.
+   *
+   * @param timeout the time limit of the steps of one input
+   * @param directory the node's directory
+   * @param alerts receives what the pipelines see; must not block
+   */
+  public RunFactory(
+      ThisNode self,
+      LocalPipelines pipelines,
+      PipelineSites sites,
+      IngressCalls.Dependencies calls,
+      Duration timeout,
+      Outlets outlets,
+      Path directory,
+      StateDirectory state,
+      PolicyEnrolledMembers enrolled,
+      EventSink events,
       Consumer<Sighting> alerts) {
+    this.self = self;
+    this.timeout = timeout;
+    this.directory = directory;
+    this.state = state;
+    this.enrolled = enrolled;
+    this.events = events;
     this.pipelines = pipelines;
+    this.sites = sites;
+    this.calls = calls;
+    this.outlets = outlets;
     this.alerts = alerts;
-    this.node = node;
     previousQueues =
         new PreviousQueues(
             () ->
-                pipelines.get().values().stream().flatMap(one -> one.messages().stream()).toList(),
-            messagesOpen,
-            node.runtime()::nanos);
-    Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
-    outlets = new Outlets(nodeName(), brokers, node.outbound(), node.secrets(), node.runtime());
-    memory =
-        new InputMemory(
-            Runtime.getRuntime().maxMemory() / HEAP_PARTS, node.config().request().maxBytes());
-    sites = new PipelineSites(node.membership(), node.routing(), node.names());
-    calls =
-        new IngressCalls.Dependencies(
-            node.ingress(),
-            node.serving().inFlightBytes(),
-            node.blocking(),
-            node.config().request().maxBytes(),
-            node.runtime());
+                pipelines.all().values().stream().flatMap(one -> one.messages().stream()).toList(),
+            pipelines::hasOpenedMessages,
+            calls.runtime()::nanos);
+    memory = new InputMemory(Runtime.getRuntime().maxMemory() / HEAP_PARTS, calls.maxBytes());
   }
 
   NodeRuntime runtime() {
-    return node.runtime();
+    return calls.runtime();
   }
 
   PipelineSites sites() {
@@ -99,16 +115,16 @@ final class RunFactory {
   }
 
   NodeId self() {
-    return node.id();
+    return self.id();
   }
 
   String nodeName() {
-    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+    return self.name();
   }
 
   /** The directory with a directory of queues for each pipeline. */
   Path queueDirectory() {
-    return node.statePath("pipelines");
+    return directory.resolve("pipelines");
   }
 
   SinkQueues sinks(PipelineSpec spec) {
@@ -124,7 +140,7 @@ final class RunFactory {
         MessageQueues.MAX_BYTES,
         () ->
             sites
-                .checkDataLocation(spec, pipelines.get(), node.id())
+                .checkDataLocation(spec, pipelines.all(), self.id())
                 .map(rule -> "policy keeps its data off this node's disk: " + rule)
                 .or(previousQueues::denialReason),
         formerOwners::areAwaited,
@@ -134,12 +150,12 @@ final class RunFactory {
   }
 
   PinKeeper pin(PipelineSpec spec) {
-    return new PinKeeper(node.state().in("camera-pins"), spec.name(), node.blocking());
+    return new PinKeeper(state.in("camera-pins"), spec.name(), calls.blocking());
   }
 
   MessageIdKeeper messageIds(PipelineSpec spec, long nowNanos) {
     return new MessageIdKeeper(
-        node.state().in("message-ids"), spec.name(), node.blocking(), nowNanos, node.runtime());
+        state.in("message-ids"), spec.name(), calls.blocking(), nowNanos, runtime());
   }
 
   /** Returns null if the pipeline has no source. */
@@ -147,8 +163,7 @@ final class RunFactory {
     PipelineSpec.Origin source = spec.source();
     return source == null
         ? null
-        : new DeviceKeeper(
-            node.state().in("devices"), spec.name(), source, previous, node.blocking());
+        : new DeviceKeeper(state.in("devices"), spec.name(), source, previous, calls.blocking());
   }
 
   /** Returns null unless the pipeline reads a broker. */
@@ -159,18 +174,13 @@ final class RunFactory {
     String session = topic.broker().url() + " " + MqttSource.clientIdOf(identityOf(spec), topic);
     SessionWatch watch =
         new SessionWatch(
-            spec.name(),
-            spec.site(),
-            session,
-            node.events(),
-            runtime()::nanos,
-            runtime()::wallMillis);
+            spec.name(), spec.site(), session, events, runtime()::nanos, runtime()::wallMillis);
     return new SessionKeeper(
-        node.state().in("broker-sessions"), spec.name(), watch, previous, node.blocking());
+        state.in("broker-sessions"), spec.name(), watch, previous, calls.blocking());
   }
 
   SceneKeeper scene(PipelineSpec spec, long nowNanos) {
-    return new SceneKeeper(node.state().in("scenes"), spec.name(), node.blocking(), nowNanos);
+    return new SceneKeeper(state.in("scenes"), spec.name(), calls.blocking(), nowNanos);
   }
 
   /**
@@ -195,7 +205,7 @@ final class RunFactory {
 
   /** Names a pipeline among those of all meshes. */
   private String identityOf(PipelineSpec spec) {
-    return node.enrolled().current().mesh().orElse("") + "/" + spec.name();
+    return enrolled.current().mesh().orElse("") + "/" + spec.name();
   }
 
   InputSource source(
@@ -208,14 +218,14 @@ final class RunFactory {
   }
 
   InputSource source(PipelineSpec spec, PipelineSpec.Video video, CameraPins pins) {
-    Path videos = node.statePath("videos").toAbsolutePath();
+    Path videos = directory.resolve("videos").toAbsolutePath();
     return new VideoSource(
-        identityOf(spec), video, videos, node.secrets(), pins, memory, runtime());
+        identityOf(spec), video, videos, outlets.secrets(), pins, memory, runtime());
   }
 
   /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
   CompletableFuture<StepResult> startSteps(PipelineSpec spec, SourceInput input) {
-    String region = node.enrolled().current().labels(node.id()).getOrDefault("region", "");
+    String region = enrolled.current().labels(self.id()).getOrDefault("region", "");
     Sender.Step sender =
         new Sender.Step(
             new Caller(spec.tenant(), region, null),
@@ -227,8 +237,7 @@ final class RunFactory {
     if (refusal != null) {
       return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));
     }
-    long deadlineNanos =
-        node.runtime().nanos() + node.config().request().defaultTimeout().toNanos();
+    long deadlineNanos = runtime().nanos() + timeout.toNanos();
     IngressCalls ingress = new IngressCalls(calls, sender, deadlineNanos);
     List<String> fields =
         spec.source() instanceof PipelineSpec.Subscription topic ? topic.fields() : List.of();
@@ -253,15 +262,14 @@ final class RunFactory {
         spec,
         calls,
         steps -> sites.checkRun(spec, steps),
-        result -> stats.onResult(result, node.runtime().nanos()));
+        result -> stats.onResult(result, runtime().nanos()));
   }
 
   void recordStart(PipelineSpec spec) {
-    node.events()
-        .record(
-            "pipeline-started",
-            spec.name(),
-            spec.site(),
-            "Pipeline %s reads its source at node %s.".formatted(spec.name(), nodeName()));
+    events.record(
+        "pipeline-started",
+        spec.name(),
+        spec.site(),
+        "Pipeline %s reads its source at node %s.".formatted(spec.name(), nodeName()));
   }
 }

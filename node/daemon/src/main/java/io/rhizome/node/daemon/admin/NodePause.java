@@ -2,6 +2,10 @@
 package io.rhizome.node.daemon.admin;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.serving.dispatch.Serving;
 import io.rhizome.v1.PauseNodeRequest;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -15,28 +19,35 @@ import org.slf4j.LoggerFactory;
  * Pauses and resumes this node. A pause may free the machine's memory for its owner, each model
  * once its requests have ended. Thread-safe; does not block.
  */
-final class NodePause {
+public final class NodePause {
   private static final Logger log = LoggerFactory.getLogger(NodePause.class);
   private static final Duration RETRY = Duration.ofSeconds(2);
 
-  private final AdminContext node;
+  private final Serving serving;
+  private final NodeAdvertisement advertisement;
+  private final Models models;
+  private final NodeRuntime runtime;
 
   /** The node's own models that the pause has evicted. An engine loads its models by itself. */
   private final Set<Residency> evicted = new LinkedHashSet<>();
 
   private boolean freeing;
 
-  NodePause(AdminContext node) {
-    this.node = node;
+  public NodePause(
+      Serving serving, NodeAdvertisement advertisement, Models models, NodeRuntime runtime) {
+    this.serving = serving;
+    this.advertisement = advertisement;
+    this.models = models;
+    this.runtime = runtime;
   }
 
-  synchronized void apply(PauseNodeRequest request) {
-    node.serving().pause(request.getPaused());
-    node.advertisement().pause(request.getPaused());
+  public synchronized void apply(PauseNodeRequest request) {
+    serving.pause(request.getPaused());
+    advertisement.pause(request.getPaused());
     boolean wasFreeing = freeing;
     freeing = request.getPaused() && (freeing || request.getFreeMemory());
     if (!request.getPaused() || request.getFreeMemory()) {
-      node.serving().freeEngines(freeing);
+      serving.freeEngines(freeing);
     }
     if (freeing && !wasFreeing) {
       evict();
@@ -47,7 +58,7 @@ final class NodePause {
 
   private synchronized void evict() {
     if (freeing) {
-      var unused = node.models().evictLarge(this::onEvicted).whenComplete(this::onRound);
+      var unused = models.evictLarge(this::onEvicted).whenComplete(this::onRound);
     }
   }
 
@@ -63,7 +74,7 @@ final class NodePause {
       log.warn("the pause has not freed the memory of all models: {}", failure.getMessage());
     } else if (!Boolean.TRUE.equals(all)) {
       var unused =
-          node.runtime()
+          runtime
               .completeOnTimeout(new CompletableFuture<Boolean>(), true, RETRY)
               .thenRun(this::evict);
     }
@@ -72,8 +83,8 @@ final class NodePause {
   /** A model that fails to load stays evicted, and its next request tries again. */
   private void reload() {
     for (Residency model : evicted) {
-      if (node.models().isServed(model.model(), model.version())) {
-        var unused = node.models().place(model.model(), model.version(), true, progress -> {});
+      if (models.isServed(model.model(), model.version())) {
+        var unused = models.place(model.model(), model.version(), true, progress -> {});
       }
     }
     evicted.clear();

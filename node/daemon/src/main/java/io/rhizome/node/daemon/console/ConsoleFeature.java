@@ -6,11 +6,17 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.ClockReading;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.identity.OperatorProofs;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.time.ExpiryClock;
 import io.rhizome.v1.ConsoleServiceGrpc;
 import io.rhizome.v1.OfferSignInRequest;
@@ -30,29 +36,46 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
     implements Feature {
   private static final int MAX_SEALED_BYTES = 2 << 10;
 
-  private final ConsoleContext node;
+  private final NodeConfig config;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore policy;
+  private final NodeRuntime runtime;
   private final IntSupplier httpPort;
   private final WaitingSignIns signIns;
 
   /** Creates the feature. {@code httpPort} is read only once the node is ready. */
-  public ConsoleFeature(ConsoleContext node, IntSupplier httpPort) {
-    this.node = node;
+  public ConsoleFeature(
+      NodeConfig config,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore policy,
+      OperatorProofs proofs,
+      NodeRuntime runtime,
+      IntSupplier httpPort) {
+    this.config = config;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.policy = policy;
+    this.runtime = runtime;
     this.httpPort = httpPort;
-    signIns = new WaitingSignIns(() -> ClockReading.of(node.runtime()));
-    node.proofs()
-        .acceptDelegations(
-            this::mesh, this::nowMillis, key -> node.enrolled().current().revoked(key).isPresent());
+    signIns = new WaitingSignIns(() -> ClockReading.of(runtime));
+    proofs.acceptDelegations(
+        this::mesh, this::nowMillis, key -> enrolled.current().revoked(key).isPresent());
   }
 
   private String mesh() {
-    return node.enrolled().current().mesh().orElse("");
+    return enrolled.current().mesh().orElse("");
   }
 
   private long nowMillis() {
-    long wallMillis = node.runtime().wallMillis();
+    long wallMillis = runtime.wallMillis();
     return ExpiryClock.isSet(wallMillis)
         ? wallMillis
-        : ExpiryClock.nowMillis(wallMillis, ExpiryClock.stampMillis(node.policy().snapshot()));
+        : ExpiryClock.nowMillis(wallMillis, ExpiryClock.stampMillis(policy.snapshot()));
   }
 
   @Override
@@ -62,13 +85,12 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
 
   @Override
   public void addRoutes(AdminRoutes routes) {
-    new ConsoleEndpoints(signIns, this::mesh, node.policy(), node.membership(), this::authority)
-        .addTo(routes);
+    new ConsoleEndpoints(signIns, this::mesh, policy, membership, this::authority).addTo(routes);
   }
 
   /** Returns the certificate of the mesh's CA; empty unless this node has it. Blocks. */
   private String authority() {
-    Path key = node.config().identity().authority();
+    Path key = config.identity().authority();
     try {
       return key == null
           ? ""
@@ -95,10 +117,10 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
       return;
     }
     signIns.offer(request.getId(), request.getSealed());
-    NodeConfig.Http http = node.config().http();
+    NodeConfig.Http http = config.http();
     String scheme = http.plaintext() ? "http" : "https";
     boolean everywhere = List.of("0.0.0.0", "::").contains(http.bind());
-    String host = everywhere ? node.advertisement().api().host() : http.bind();
+    String host = everywhere ? advertisement.api().host() : http.bind();
     out.onNext(
         OfferSignInResponse.newBuilder()
             .setLocalUrl(

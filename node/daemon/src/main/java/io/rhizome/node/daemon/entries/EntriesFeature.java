@@ -7,19 +7,26 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.models.names.ModelNames;
+import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.Caller;
 import io.rhizome.node.policy.enrollment.Enrollments;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.serving.dispatch.EngineNames;
 import io.rhizome.node.serving.ports.grpc.AccessGuard;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.EntryList;
 import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.ListEntriesRequest;
 import io.rhizome.v1.ListEntriesResponse;
-import io.rhizome.v1.PairedComputer;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -29,7 +36,15 @@ import java.util.function.IntSupplier;
 public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase implements Feature {
   private static final int MAX_UNLISTED_IDS = 64;
 
-  private final EntriesContext node;
+  private final ThisNode self;
+  private final NodeConfig config;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final Access access;
+  private final PolicyRouting routing;
+  private final ModelNames names;
+  private final EngineNames engineNames;
+  private final NodeRuntime runtime;
   private final IntSupplier httpPort;
   private final BooleanSupplier ready;
   private final PairedComputers paired;
@@ -40,16 +55,31 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
    * @param httpPort the bound HTTP port; read only once the node is ready
    * @param ready whether clients should use this node
    */
-  public EntriesFeature(EntriesContext node, IntSupplier httpPort, BooleanSupplier ready) {
-    this.node = node;
+  public EntriesFeature(
+      ThisNode self,
+      NodeConfig config,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      Access access,
+      PolicyRouting routing,
+      ModelNames names,
+      EngineNames engineNames,
+      PairedComputers paired,
+      NodeRuntime runtime,
+      IntSupplier httpPort,
+      BooleanSupplier ready) {
+    this.self = self;
+    this.config = config;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.access = access;
+    this.routing = routing;
+    this.names = names;
+    this.engineNames = engineNames;
+    this.runtime = runtime;
     this.httpPort = httpPort;
     this.ready = ready;
-    paired = new PairedComputers(node.state(), node.access()::pairedKeys, node.blocking());
-  }
-
-  /** Returns the computers that a pairing code has made clients. */
-  public List<PairedComputer> pairedComputers() {
-    return paired.list();
+    this.paired = paired;
   }
 
   @Override
@@ -69,13 +99,13 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
     }
     Caller caller = AccessGuard.CALLER.get();
     if (!caller.pairedKey().isEmpty()) {
-      paired.onProbe(node.runtime().wallMillis(), caller.pairedKey(), request.getMachine());
+      paired.onProbe(runtime.wallMillis(), caller.pairedKey(), request.getMachine());
     }
-    NodeConfig.Http http = node.config().http();
-    boolean hidden = http.onLoopback() && !node.config().api().bind().equals(http.bind());
+    NodeConfig.Http http = config.http();
+    boolean hidden = http.onLoopback() && !config.api().bind().equals(http.bind());
     ListEntriesResponse.Builder answer =
         ListEntriesResponse.newBuilder()
-            .setSite(node.advertisement().labels().getOrDefault("site", ""))
+            .setSite(self.site())
             .setHttpPort(hidden ? 0 : httpPort.getAsInt())
             .setHttpTls(!http.plaintext());
     if (request.getWantsList()) {
@@ -87,8 +117,8 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
 
   private void addList(
       ListEntriesRequest request, Caller caller, ListEntriesResponse.Builder answer) {
-    MembershipView view = node.membership().get();
-    TenantRoutes routes = new TenantRoutes(node, caller, view);
+    MembershipView view = membership.get();
+    TenantRoutes routes = new TenantRoutes(access, routing, names, engineNames, caller, view);
     EntryList list =
         EntryList.newBuilder()
             .addAllNodes(EntrySelection.of(view, routes::mayEnterAt))
@@ -109,7 +139,7 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
       return true;
     }
     NodeId id = NodeId.of(bytes.toByteArray());
-    Enrollments known = node.enrolled().current();
+    Enrollments known = enrolled.current();
     return (!known.isNode(id) && !known.mayBeFarNode(id))
         || view.member(id).filter(member -> !routes.mayEnterAt(member)).isPresent();
   }

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * have the names, because an operator signs a computer's key before the computer is known.
  * Thread-safe; only the constructor blocks.
  */
-final class PairedComputers {
+public final class PairedComputers {
   /** More than a household has. It bounds the status, which crosses links. */
   private static final int MAX_COMPUTERS = 32;
 
@@ -40,7 +40,7 @@ final class PairedComputers {
   private final Map<String, Long> savedMillis = new ConcurrentHashMap<>();
 
   /** Reads what the node knew. {@code keys} gives the paired keys that policy has now. */
-  PairedComputers(StateDirectory state, Supplier<List<ApiKey>> keys, Executor blocking) {
+  public PairedComputers(StateDirectory state, Supplier<List<ApiKey>> keys, Executor blocking) {
     this.file = state.file("paired-computers", FORMAT);
     this.keys = keys;
     this.blocking = blocking;
@@ -89,7 +89,7 @@ final class PairedComputers {
   }
 
   /** Returns the computers whose keys policy still has, the last seen first. */
-  List<PairedComputer> list() {
+  public List<PairedComputer> list() {
     return keys.get().stream()
         .map(key -> seen.getOrDefault(key.id(), computer(key.id(), key.name(), 0)))
         .sorted(Comparator.comparingLong(PairedComputer::getLastSeenMillis).reversed())

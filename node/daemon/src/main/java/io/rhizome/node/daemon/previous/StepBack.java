@@ -11,7 +11,4 @@ import java.util.function.BooleanSupplier;
  * @param sealsQueues the same, but the queues then stay empty until the node has stopped; blocks
  */
 public record StepBack(
-    BooleanSupplier keepsJobs, BooleanSupplier hasEmptyQueues, BooleanSupplier sealsQueues) {
-  /** The step back of a node without jobs and pipelines. */
-  public static final StepBack FREE = new StepBack(() -> true, () -> true, () -> true);
-}
+    BooleanSupplier keepsJobs, BooleanSupplier hasEmptyQueues, BooleanSupplier sealsQueues) {}

@@ -1,35 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.daemon.support;
 
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.daemon.upgrade.Program;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.PublicService;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /** Lets operators, and nobody else, read the node's log, check its machine and restart it. */
 public final class SupportFeature implements Feature {
-  private final SupportContext node;
+  private final Executor blocking;
   private final SupportService service;
 
-  public SupportFeature(SupportContext node, OwnProcess process, IntConsumer restart) {
-    this.node = node;
+  public SupportFeature(
+      NodeId self,
+      BooleanSupplier isPaused,
+      NodeRuntime runtime,
+      Executor blocking,
+      OwnProcess process,
+      IntConsumer restart) {
+    this.blocking = blocking;
     service =
         new SupportService(
             process,
-            node.runtime(),
-            node.blocking(),
+            runtime,
+            blocking,
             new SupportService.Restartable(
-                node.id().toString(),
-                node.serving()::isPaused,
-                () -> restart.accept(Program.START_AGAIN)));
+                self.toString(), isPaused, () -> restart.accept(Program.START_AGAIN)));
   }
 
   @Override
   public List<PublicService> publicServices() {
     return List.of(
-        PublicService.of(service, MethodPermissions.forOperators()).blockingOn(node.blocking()));
+        PublicService.of(service, MethodPermissions.forOperators()).blockingOn(blocking));
   }
 
   @Override

@@ -4,10 +4,18 @@ package io.rhizome.node.daemon.upgrade;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.members.Sighting;
+import io.rhizome.node.mesh.transport.LinkProfiles;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.download.ReleaseHolders;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.UpgradeHost;
 import io.rhizome.scheduler.upgrade.UpgradeProgress;
@@ -29,14 +37,39 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reads what an upgrade needs to know of the mesh from gossip and policy. Does not block. */
-final class MeshSurvey {
+public final class MeshSurvey {
   private static final long CURRENT_POLICY_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int MAX_WITNESSES = 5;
 
-  private final UpgradeContext node;
+  private final NodeId self;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final LinkProfiles links;
+  private final PolicyStore policy;
+  private final RequestCounters counters;
+  private final Models models;
+  private final NodeRuntime runtime;
 
-  MeshSurvey(UpgradeContext node) {
-    this.node = node;
+  public MeshSurvey(
+      NodeId self,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      KnownMembers members,
+      LinkProfiles links,
+      PolicyStore policy,
+      RequestCounters counters,
+      Models models,
+      NodeRuntime runtime) {
+    this.self = self;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.members = members;
+    this.links = links;
+    this.policy = policy;
+    this.counters = counters;
+    this.models = models;
+    this.runtime = runtime;
   }
 
   /**
@@ -44,29 +77,28 @@ final class MeshSurvey {
    * until the next of the rare heartbeats is missing.
    */
   boolean hasCurrentPolicy() {
-    return node.policy().status().overdueNanos() < CURRENT_POLICY_NANOS;
+    return policy.status().overdueNanos() < CURRENT_POLICY_NANOS;
   }
 
   List<NodeId> voters() {
-    return node.policy().status().voters();
+    return policy.status().voters();
   }
 
   boolean isVoter() {
-    return voters().contains(node.id());
+    return voters().contains(self);
   }
 
   SortedMap<String, RequestFailures.Count> ownRequests() {
-    return RequestFailures.count(node.serving().counters(), node.models().resident());
+    return RequestFailures.count(counters, models.resident());
   }
 
   /** True if the mesh may have a node at such a site. A leaf does not know the other leaves. */
   boolean mayHaveNodeAt(Predicate<String> site) {
-    return node.members().far().mayExist()
-        || node.members().all().stream().map(KnownMember::site).anyMatch(site);
+    return members.far().mayExist() || members.all().stream().map(KnownMember::site).anyMatch(site);
   }
 
   String ownSite() {
-    return node.links().traffic().site();
+    return links.traffic().site();
   }
 
   /** The progress that other members advertise, also those that have just left. */
@@ -82,7 +114,7 @@ final class MeshSurvey {
   }
 
   private Stream<UpgradeLabel> labels(String attempt) {
-    return node.membership().get().members().values().stream()
+    return membership.get().members().values().stream()
         .map(member -> UpgradeLabel.read(member.state().labels().get(UpgradeLabel.NAME), attempt));
   }
 
@@ -98,7 +130,7 @@ final class MeshSurvey {
     List<NodeId> voters = voters();
     List<Member> present = present();
     Map<NodeId, SortedSet<String>> duties = relayDuties(present);
-    SortedMap<NodeId, Sighting> seen = node.members().sightings().current();
+    SortedMap<NodeId, Sighting> seen = members.sightings().current();
     SortedMap<NodeId, Described> hosts = new TreeMap<>();
     Consumer<KnownMember> add =
         member -> {
@@ -122,14 +154,13 @@ final class MeshSurvey {
         };
     for (Member member : present) {
       SortedMap<String, String> labels = new TreeMap<>(member.state().labels());
-      if (member.id().equals(node.id())) {
+      if (member.id().equals(self)) {
         // Gossip's view follows this node's own changes a moment later.
-        labels.compute(
-            UpgradeLabel.NAME, (name, old) -> node.advertisement().state().labels().get(name));
+        labels.compute(UpgradeLabel.NAME, (name, old) -> advertisement.state().labels().get(name));
       }
       add.accept(new KnownMember(member.id(), true, 0, labels, member.state().models()));
     }
-    node.members().all().stream().filter(member -> !hosts.containsKey(member.id())).forEach(add);
+    members.all().stream().filter(member -> !hosts.containsKey(member.id())).forEach(add);
     return List.copyOf(hosts.values());
   }
 
@@ -159,7 +190,7 @@ final class MeshSurvey {
 
   /** At a leaf, brings into view the far nodes that share this node's models, and these nodes. */
   CompletableFuture<Void> findFarNodes(Collection<NodeId> nodes) {
-    FarMembers far = node.members().far();
+    FarMembers far = members.far();
     Stream<CompletableFuture<Void>> holders =
         ownModels().map(held -> far.findModel(held.model(), held.version(), this::isOther, false));
     return CompletableFuture.allOf(
@@ -169,19 +200,18 @@ final class MeshSurvey {
 
   /** A model of this node whose other holders {@link #findFarNodes} could not look up. */
   Optional<Residency> modelWithUnknownHolders() {
-    FarMembers far = node.members().far();
+    FarMembers far = members.far();
     return ownModels()
         .filter(held -> far.mayHaveUnknownHolders(held.model(), held.version(), this::isOther))
         .findFirst();
   }
 
   private Stream<Residency> ownModels() {
-    return node.membership().get().member(node.id()).stream()
-        .flatMap(self -> self.state().models().stream());
+    return membership.get().member(self).stream().flatMap(own -> own.state().models().stream());
   }
 
   private boolean isOther(Member member) {
-    return !member.id().equals(node.id());
+    return !member.id().equals(self);
   }
 
   /** A random voter, if possible a present one; empty if this node knows of none. */
@@ -191,14 +221,13 @@ final class MeshSurvey {
     List<NodeId> choice = near.isEmpty() ? voters : near;
     return choice.isEmpty()
         ? Optional.empty()
-        : Optional.of(choice.get(node.runtime().random().nextInt(choice.size())));
+        : Optional.of(choice.get(runtime.random().nextInt(choice.size())));
   }
 
   /** The peers that the node must find again: the other voters in reach, or else any peers. */
   List<Member> witnesses() {
     List<NodeId> voters = voters();
-    List<Member> peers =
-        present().stream().filter(member -> !member.id().equals(node.id())).toList();
+    List<Member> peers = present().stream().filter(member -> !member.id().equals(self)).toList();
     List<Member> voting = peers.stream().filter(member -> voters.contains(member.id())).toList();
     return (voting.isEmpty() ? peers : voting)
         .stream()
@@ -218,12 +247,11 @@ final class MeshSurvey {
         present().stream().filter(member -> ReleaseHolders.holds(member, release)).toList();
     return !holders.isEmpty()
         && holders.stream()
-            .allMatch(
-                member -> node.links().prices().isLeaf(node.links().traffic().siteOf(member.id())));
+            .allMatch(member -> links.prices().isLeaf(links.traffic().siteOf(member.id())));
   }
 
   private List<Member> present() {
-    return node.membership().get().members().values().stream()
+    return membership.get().members().values().stream()
         .filter(member -> member.status().usable())
         .toList();
   }

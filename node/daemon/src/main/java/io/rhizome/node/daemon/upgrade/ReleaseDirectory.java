@@ -96,7 +96,7 @@ public final class ReleaseDirectory {
   }
 
   /** A running node knows of a finished upgrade before its {@link DataStamp} is on the disk. */
-  ReleaseDirectory(Path path, BooleanSupplier upgradeFinished) {
+  public ReleaseDirectory(Path path, BooleanSupplier upgradeFinished) {
     this.upgradeFinished = upgradeFinished;
     this.path = path;
   }

@@ -9,8 +9,10 @@ import io.rhizome.mesh.v1.AskToStayRequest;
 import io.rhizome.mesh.v1.CheckContactRequest;
 import io.rhizome.mesh.v1.CheckContactResponse;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.daemon.previous.StepBack;
 import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.models.Models;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.scheduler.upgrade.UpgradeHost;
@@ -31,7 +33,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * window, and one whose work release 0.6 would lose. A node gives up its way back if the older
  * release can no longer read its data, as after {@code rhizome upgrade finish}.
  */
-final class Switch {
+public final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
   private static final Backoff FETCH_PAUSE_NANOS = new Backoff(2 * SECOND, 300 * SECOND);
@@ -68,7 +69,9 @@ final class Switch {
   static final int LEASE_PERIODS = 4;
 
   private final Parts parts;
-  private final UpgradeContext node;
+  private final Turns turns;
+  private final Executor rounds;
+  private final NodeRuntime runtime;
   private final Program program;
   private final Digest release;
   private UpgradeDocument document;
@@ -90,25 +93,37 @@ final class Switch {
   /**
    * What outlasts an attempt.
    *
-   * @param rounds runs a step between the driver's rounds, and causes another round
    * @param restart ends the process with an exit status for the loader
    */
-  record Parts(
-      UpgradeContext node,
+  public record Parts(
+      NodeId self,
       MeshSurvey mesh,
       ReleaseDirectory directory,
-      Turns turns,
-      Executor rounds,
-      Supplier<StepBack> stepBack,
+      Models models,
+      PeerCalls peers,
+      BooleanSupplier isPaused,
+      BooleanSupplier isUpgradeFinished,
+      StepBack stepBack,
+      NodeRuntime runtime,
+      Executor blocking,
       IntConsumer restart) {}
 
-  Switch(Parts parts, Program program, UpgradeDocument document, Digest release) {
+  /** Creates an attempt's switch. {@code rounds} runs a step between rounds, and causes another. */
+  Switch(
+      Parts parts,
+      Turns turns,
+      Executor rounds,
+      Program program,
+      UpgradeDocument document,
+      Digest release) {
     this.parts = parts;
-    this.node = parts.node();
+    this.turns = turns;
+    this.rounds = rounds;
+    runtime = parts.runtime();
     this.program = program;
     this.document = document;
     this.release = release;
-    dueNanos = node.runtime().nanos();
+    dueNanos = runtime.nanos();
     readySinceNanos = dueNanos;
     stage = document.isUndo() ? Stage.READY : Stage.WAITING;
     goesBack = document.isUndo();
@@ -134,11 +149,11 @@ final class Switch {
   /** Stops fetching, and gives up a turn that was not used yet. */
   void pause() {
     if (mayProceed && (stage == Stage.FETCHING || stage == Stage.BLOCKED)) {
-      node.models().releases().cancelFetches();
+      parts.models().releases().cancelFetches();
     }
     mayProceed = false;
     if (stage == Stage.SWITCHING && !busy) {
-      parts.turns().onBack();
+      turns.onBack();
       stage = Stage.READY;
     }
   }
@@ -152,7 +167,7 @@ final class Switch {
     }
     if (stage == Stage.READY || stage == Stage.SWITCHING) {
       // This is read first, so that a finish in mid-round cannot pass between the two checks.
-      boolean mayLoseWork = goesBack && !node.enrolled().isUpgradeFinished();
+      boolean mayLoseWork = goesBack && !parts.isUpgradeFinished().getAsBoolean();
       if (goesBack && !hasWayBack()) {
         return;
       }
@@ -191,7 +206,7 @@ final class Switch {
       stage = undo ? Stage.DONE : Stage.EXCLUDED;
       cause = undo ? Cause.NO_WAY_BACK : Cause.UNREADABLE;
     } catch (IOException e) {
-      parts.turns().onBack();
+      turns.onBack();
       onFailure(e);
       stage = Stage.READY;
     }
@@ -199,10 +214,10 @@ final class Switch {
   }
 
   private Cause findHold(boolean mayLoseWork) {
-    if (node.serving().isPaused()) {
+    if (parts.isPaused().getAsBoolean()) {
       return Cause.PAUSED;
     }
-    if (!document.isWindowOpen(node.runtime().wallMillis())) {
+    if (!document.isWindowOpen(runtime.wallMillis())) {
       return Cause.WINDOW;
     }
     return mayLoseWork ? findLoss() : Cause.NONE;
@@ -210,7 +225,7 @@ final class Switch {
 
   /** Finds the work that release 0.6 would lose. The last check also keeps further work away. */
   private Cause findLoss() {
-    StepBack back = parts.stepBack().get();
+    StepBack back = parts.stepBack();
     if (!back.keepsJobs().getAsBoolean()) {
       return Cause.JOBS;
     }
@@ -235,10 +250,11 @@ final class Switch {
     busy = true;
     stage = stage == Stage.BLOCKED ? stage : Stage.FETCHING;
     var unused =
-        node.models()
+        parts
+            .models()
             .releases()
             .manifest(release)
-            .thenComposeAsync(this::prepare, node.blocking())
+            .thenComposeAsync(this::prepare, parts.blocking())
             .whenCompleteAsync(
                 (reached, error) -> {
                   busy = false;
@@ -246,7 +262,7 @@ final class Switch {
                     stage = reached.stage();
                     cause = reached.cause();
                     obstacle = "";
-                    readySinceNanos = node.runtime().nanos();
+                    readySinceNanos = runtime.nanos();
                   } else if (mayProceed) {
                     onFailure(
                         error instanceof CompletionException && error.getCause() != null
@@ -257,7 +273,7 @@ final class Switch {
                     cause = Cause.NONE;
                   }
                 },
-                parts.rounds());
+                rounds);
   }
 
   /** Blocks. */
@@ -284,7 +300,11 @@ final class Switch {
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
-    return node.models().releases().fetch(release).thenComposeAsync(this::unpack, node.blocking());
+    return parts
+        .models()
+        .releases()
+        .fetch(release)
+        .thenComposeAsync(this::unpack, parts.blocking());
   }
 
   /** Blocks. */
@@ -295,7 +315,7 @@ final class Switch {
           .unpack(
               release,
               Release.of(manifest.manifest()),
-              node.models().releases().verifiedFiles(manifest));
+              parts.models().releases().verifiedFiles(manifest));
       return CompletableFuture.completedFuture(new Prepared(Stage.READY, Cause.NONE));
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
@@ -307,7 +327,7 @@ final class Switch {
     obstacle = String.valueOf(error.getMessage());
     stage = failures < QUIET_FAILURES ? Stage.FETCHING : Stage.BLOCKED;
     cause = stage == Stage.BLOCKED ? Cause.NO_FILES : Cause.NONE;
-    dueNanos = node.runtime().nanos() + FETCH_PAUSE_NANOS.after(failures);
+    dueNanos = runtime.nanos() + FETCH_PAUSE_NANOS.after(failures);
     log.info("cannot prepare release {} yet: {}", document.version(), obstacle);
   }
 
@@ -316,16 +336,15 @@ final class Switch {
     var unused =
         parts
             .mesh()
-            .findFarNodes(parts.turns().promises(node.runtime().nanos()).keySet())
-            .thenComposeAsync(found -> ask(firstTrial), parts.rounds())
+            .findFarNodes(turns.promises(runtime.nanos()).keySet())
+            .thenComposeAsync(found -> ask(firstTrial), rounds)
             .whenCompleteAsync(
                 (granted, error) -> {
                   busy = false;
                   // Two nodes that ask at once refuse each other, so the pause is random.
                   boolean goes = Boolean.TRUE.equals(granted);
                   dueNanos =
-                      node.runtime().nanos()
-                          + (goes ? SECOND / 2 : node.runtime().random().nextLong(4 * SECOND));
+                      runtime.nanos() + (goes ? SECOND / 2 : runtime.random().nextLong(4 * SECOND));
                   if (goes) {
                     stage = Stage.SWITCHING;
                   }
@@ -333,7 +352,7 @@ final class Switch {
                     pause();
                   }
                 },
-                parts.rounds());
+                rounds);
   }
 
   private CompletableFuture<Boolean> ask(boolean firstTrial) {
@@ -344,14 +363,13 @@ final class Switch {
     }
     List<UpgradeHost> hosts = parts.mesh().hosts(document.attempt());
     UpgradeHost self =
-        hosts.stream().filter(host -> host.id().equals(node.id())).findFirst().orElseThrow();
-    long now = node.runtime().nanos();
+        hosts.stream().filter(host -> host.id().equals(parts.self())).findFirst().orElseThrow();
+    long now = runtime.nanos();
     long absenceNanos = needsVoter() ? document.trial().toNanos() : 0;
     long lostNanos = document.isForced() ? 0 : LEASE_PERIODS * document.trial().toNanos();
     // If the first node to try a release never returns, the release may be the cause.
-    List<UpgradeHost> counted =
-        firstTrial ? hosts : parts.turns().forgetLost(self, hosts, lostNanos, now);
-    Turns.Plan plan = parts.turns().ask(self, counted, firstTrial, absenceNanos, now);
+    List<UpgradeHost> counted = firstTrial ? hosts : turns.forgetLost(self, hosts, lostNanos, now);
+    Turns.Plan plan = turns.ask(self, counted, firstTrial, absenceNanos, now);
     if (!plan.obstacle().isEmpty()) {
       obstacle = plan.obstacle();
       return CompletableFuture.completedFuture(false);
@@ -377,10 +395,10 @@ final class Switch {
                         + " has not promised to stay meanwhile";
               }
               boolean goes = runs && answers.isEmpty();
-              parts.turns().onAnswers(goes);
+              turns.onAnswers(goes);
               return goes;
             },
-            parts.rounds());
+            rounds);
   }
 
   /**
@@ -398,7 +416,8 @@ final class Switch {
         .anyVoter()
         .map(
             voter ->
-                node.peers()
+                parts
+                    .peers()
                     .call(
                         voter,
                         UpgradePeerServiceGrpc.getCheckContactMethod(),
@@ -422,7 +441,8 @@ final class Switch {
                 firstTrial ? document.attempt() + "/" + ReleaseDirectory.nameOf(release) : "")
             .setLeaseSeconds((int) document.trial().toSeconds() * LEASE_PERIODS)
             .build();
-    return node.peers()
+    return parts
+        .peers()
         .call(peer, UpgradePeerServiceGrpc.getAskToStayMethod(), request, PeerCalls.within(TIMEOUT))
         .handle((answer, error) -> error == null && answer.getPromised());
   }
@@ -438,7 +458,7 @@ final class Switch {
         beginTrial();
       }
     } catch (IOException e) {
-      parts.turns().onBack();
+      turns.onBack();
       onFailure(e);
       stage = document.isUndo() ? Stage.READY : stage;
       return;
@@ -456,7 +476,8 @@ final class Switch {
    */
   private void beginTrial() throws IOException {
     SignedManifest manifest =
-        node.models()
+        parts
+            .models()
             .releases()
             .get(release)
             .orElseThrow(() -> new IOException("the release's signer is no operator any more"));
@@ -487,7 +508,7 @@ final class Switch {
                     .toList(),
                 witnesses.stream().map(peer -> peer.id().toString()).toList(),
                 parts.mesh().voters().stream().map(NodeId::toString).toList(),
-                Trial.servedModels(node.models().resident()),
+                Trial.servedModels(parts.models().resident()),
                 repeated,
                 Program.buildIn(program.installation()),
                 RequestFailures.failingAlready(parts.mesh().ownRequests())));

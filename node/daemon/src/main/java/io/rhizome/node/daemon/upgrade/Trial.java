@@ -6,6 +6,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.CheckContactRequest;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.models.Models;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Housekeeping;
 import java.io.IOException;
@@ -36,7 +37,9 @@ final class Trial {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   final SwitchRecord record;
-  private final UpgradeContext node;
+  private final NodeId self;
+  private final Models models;
+  private final PeerCalls peers;
   private final MeshSurvey mesh;
   private final ReleaseDirectory directory;
   private final boolean wentBack;
@@ -52,12 +55,16 @@ final class Trial {
   }
 
   Trial(
-      UpgradeContext node,
+      NodeId self,
+      Models models,
+      PeerCalls peers,
       MeshSurvey mesh,
       ReleaseDirectory directory,
       SwitchRecord record,
       boolean wentBack) {
-    this.node = node;
+    this.self = self;
+    this.models = models;
+    this.peers = peers;
     this.mesh = mesh;
     this.directory = directory;
     this.record = record;
@@ -66,8 +73,7 @@ final class Trial {
 
   /** True if the new release does not serve a model that the one before served. Blocks on disk. */
   boolean hasLostModels() {
-    return !wentBack
-        && hasLostModels(directory, record, node.models().resident(), node.models().notReloaded());
+    return !wentBack && hasLostModels(directory, record, models.resident(), models.notReloaded());
   }
 
   /** Once a start has served all models, some may be unloaded on purpose before the next start. */
@@ -129,15 +135,14 @@ final class Trial {
                           mesh.voters())
                       .flatMap(List::stream)
                       .distinct()
-                      .filter(peer -> !peer.equals(node.id()))
+                      .filter(peer -> !peer.equals(self))
                       .map(peer -> call(peer, answers))
                       .toArray(CompletableFuture<?>[]::new))
               .thenRun(
                   () ->
                       inContact =
                           (record.witnesses().isEmpty() || !answers.isEmpty())
-                              && (mesh.hasCurrentPolicy()
-                                  || mayLackPolicy(node.id(), voters, answers)));
+                              && (mesh.hasCurrentPolicy() || mayLackPolicy(self, voters, answers)));
     }
     return inContact;
   }
@@ -155,7 +160,7 @@ final class Trial {
   }
 
   private CompletableFuture<?> call(NodeId peer, Map<NodeId, Boolean> answers) {
-    return node.peers()
+    return peers
         .call(
             peer,
             UpgradePeerServiceGrpc.getCheckContactMethod(),

@@ -3,21 +3,29 @@ package io.rhizome.node.daemon.upgrade;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AskToStayRequest;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
-import io.rhizome.node.daemon.previous.StepBack;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.download.ReleaseHolders;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Housekeeping;
 import io.rhizome.store.release.Release;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
@@ -29,7 +37,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,25 +47,32 @@ import org.slf4j.LoggerFactory;
  * rounds without either, and sleeps while no node that it sees is switching. Thread-safe; does not
  * block.
  */
-final class UpgradeDriver implements AutoCloseable {
+public final class UpgradeDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(UpgradeDriver.class);
   private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long FAR_FETCH_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long MAX_LEASE_SECONDS = Switch.LEASE_PERIODS * TimeUnit.HOURS.toSeconds(1);
   private static final int MAX_TRIAL_NAME = 64;
 
-  private final UpgradeContext node;
+  private final boolean allowUpgrades;
+  private final StateDirectory state;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore store;
+  private final EventSink events;
   private final @Nullable Program program;
   private final BooleanSupplier serves;
   private final MeshSurvey mesh;
   private final ReleaseDirectory directory;
+  private final Models models;
+  private final NodeRuntime runtime;
   private final UpgradeFile file;
   private final Turns turns;
   private final RoundDriver rounds;
   private final Switch.Parts parts;
   private final RequestFailures requests = new RequestFailures();
-
-  private volatile StepBack stepBack = StepBack.FREE;
 
   private @Nullable Attempt attempt;
   private @Nullable Trial trial;
@@ -99,34 +113,56 @@ final class UpgradeDriver implements AutoCloseable {
 
   private volatile List<Problem> problems = List.of();
 
-  /** Reads the node's files, which blocks. */
-  UpgradeDriver(
-      UpgradeContext node, @Nullable Program program, BooleanSupplier serves, IntConsumer restart)
+  /**
+   * Reads the node's files, which blocks.
+   *
+   * @param parts what each switch to another release uses
+   * @param program null if the node cannot switch, and only stores releases for its peers
+   * @param serves tests whether the node is ready
+   */
+  public UpgradeDriver(
+      Switch.Parts parts,
+      boolean allowUpgrades,
+      StateDirectory state,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore store,
+      EventSink events,
+      @Nullable Program program,
+      BooleanSupplier serves)
       throws IOException {
-    this.node = node;
+    this.allowUpgrades = allowUpgrades;
+    this.state = state;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.members = members;
+    this.enrolled = enrolled;
+    this.store = store;
+    this.events = events;
     this.program = program;
     this.serves = serves;
-    mesh = new MeshSurvey(node);
-    directory =
-        new ReleaseDirectory(
-            node.statePath(ReleaseDirectory.NAME), node.enrolled()::isUpgradeFinished);
-    file = new UpgradeFile(node.state());
+    this.parts = parts;
+    mesh = parts.mesh();
+    directory = parts.directory();
+    models = parts.models();
+    runtime = parts.runtime();
+    file = new UpgradeFile(state);
     trial = findTrial();
     probation = trial == null ? findProbation() : null;
     startNoted = program == null || !Files.isDirectory(directory.path());
     abandoned = directory.abandoned().filter(record -> !runs(record.release())).orElse(null);
-    turns = new Turns(file.promises(node.runtime().nanos()), trial != null);
-    rounds = node.runtime().rounds("upgrade", new UpgradeRounds());
-    parts =
-        new Switch.Parts(
-            node, mesh, directory, turns, this::runBetweenRounds, () -> stepBack, restart);
-    farFetchDueNanos = node.runtime().nanos();
-    node.advertisement().setMeasured(UpgradeLabel.NAME, file.label());
+    turns = new Turns(file.promises(runtime.nanos()), trial != null);
+    rounds = runtime.rounds("upgrade", new UpgradeRounds());
+
+    farFetchDueNanos = runtime.nanos();
+    advertisement.setMeasured(UpgradeLabel.NAME, file.label());
     advertiseRelease();
-    node.models()
+    models
         .releases()
         .attach(
-            label -> node.advertisement().setMeasured(ReleaseHolders.LABEL, label),
+            label -> advertisement.setMeasured(ReleaseHolders.LABEL, label),
             program == null ? null : program.installation(),
             this::isWanted);
   }
@@ -134,7 +170,7 @@ final class UpgradeDriver implements AutoCloseable {
   private @Nullable Trial findTrial() throws IOException {
     Optional<SwitchRecord> tried = directory.trial();
     if (tried.isPresent() && runs(tried.get().release())) {
-      return new Trial(node, mesh, directory, tried.get(), false);
+      return new Trial(parts.self(), models, parts.peers(), mesh, directory, tried.get(), false);
     }
     // The verdict on a release without peers is open until the label has it.
     return directory
@@ -143,7 +179,8 @@ final class UpgradeDriver implements AutoCloseable {
         .map(ReleaseDirectory.Failure::record)
         .filter(
             record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
-        .map(record -> new Trial(node, mesh, directory, record, true))
+        .map(
+            record -> new Trial(parts.self(), models, parts.peers(), mesh, directory, record, true))
         .orElse(null);
   }
 
@@ -159,7 +196,7 @@ final class UpgradeDriver implements AutoCloseable {
 
   private boolean isWanted(Digest release) {
     return runs(ReleaseDirectory.nameOf(release))
-        || node.policy()
+        || store
             .snapshot()
             .get(Kind.UPGRADE.text(), UpgradeDocument.NAME)
             .filter(document -> document.body().contains(release.toString()))
@@ -176,21 +213,20 @@ final class UpgradeDriver implements AutoCloseable {
     started = true;
     var unused =
         PolicyWatcher.ofKinds(
-            node.policy(),
+            store,
             Set.of(Kind.UPGRADE.text(), Kind.UPGRADE_STEP.text())::contains,
             policy -> {
               policyChanged = true;
               wake();
             });
-    node.enrolled().onUpgradeFinished(this::wake);
-    node.membership()
-        .onChange(
-            view -> {
-              String running = runningAttempt;
-              if (watchesMembers || (!running.isEmpty() && mesh.heardProgress(running).halted())) {
-                wake();
-              }
-            });
+    enrolled.onUpgradeFinished(this::wake);
+    membership.onChange(
+        view -> {
+          String running = runningAttempt;
+          if (watchesMembers || (!running.isEmpty() && mesh.heardProgress(running).halted())) {
+            wake();
+          }
+        });
     wake();
   }
 
@@ -217,7 +253,7 @@ final class UpgradeDriver implements AutoCloseable {
     }
     boolean finishIsDue =
         isUnfinished()
-            && node.policy().status().role() == PolicyStatus.Role.LEADER
+            && store.status().role() == PolicyStatus.Role.LEADER
             && findObstacleToFinish().isEmpty();
     return finishIsDue
         ? Stream.concat(problems.stream(), Stream.of(FinishCheck.due())).toList()
@@ -225,24 +261,18 @@ final class UpgradeDriver implements AutoCloseable {
   }
 
   private boolean isUnfinished() {
-    return node.enrolled().current().policy().version() > 0 && !node.enrolled().isUpgradeFinished();
+    return enrolled.current().policy().version() > 0 && !enrolled.isUpgradeFinished();
   }
 
   private Optional<String> findObstacleToFinish() {
-    return FinishCheck.obstacle(
-        node.policy().snapshot(), node.members().all(), node.members().far().mayExist());
+    return FinishCheck.obstacle(store.snapshot(), members.all(), members.far().mayExist());
   }
 
   private void advertiseRelease() {
     releaseFits =
-        node.advertisement()
-            .setMeasured(
-                FinishCheck.LABEL,
-                isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
-  }
-
-  void waitFor(StepBack work) {
-    stepBack = work;
+        advertisement.setMeasured(
+            FinishCheck.LABEL,
+            isUnfinished() && trial == null ? PolicySnapshot.FOUNDING_RELEASE : "");
   }
 
   Optional<UpgradeLabel> label() {
@@ -268,10 +298,10 @@ final class UpgradeDriver implements AutoCloseable {
   CompletableFuture<UpgradeStatus> status() {
     return rounds.submit(
         () -> {
-          long version = node.policy().snapshot().version();
+          long version = store.snapshot().version();
           readPolicy();
-          boolean atLeaf = node.members().far().mayExist();
-          boolean finished = node.enrolled().isUpgradeFinished();
+          boolean atLeaf = members.far().mayExist();
+          boolean finished = enrolled.isUpgradeFinished();
           Optional<String> obstacle = finished ? Optional.empty() : findObstacleToFinish();
           return UpgradeReports.status(attempt, mesh, atLeaf)
               .setFinish(finished ? "FINISHED" : obstacle.isPresent() ? "BLOCKED" : "DUE")
@@ -287,7 +317,7 @@ final class UpgradeDriver implements AutoCloseable {
     return rounds.submit(
         () -> {
           Attempt current = attempt;
-          long now = node.runtime().nanos();
+          long now = runtime.nanos();
           long lease = Math.max(0, Math.min(MAX_LEASE_SECONDS, request.getLeaseSeconds()));
           boolean promised =
               serves.getAsBoolean()
@@ -310,7 +340,7 @@ final class UpgradeDriver implements AutoCloseable {
       return;
     }
     due = false;
-    long now = node.runtime().nanos();
+    long now = runtime.nanos();
     readPolicy();
     Attempt current = attempt;
     try {
@@ -336,7 +366,7 @@ final class UpgradeDriver implements AutoCloseable {
     }
     if (current != null) {
       current.updateProof(probation, now);
-      current.runRound(serves.getAsBoolean() && labelFits, now, node.runtime().wallMillis());
+      current.runRound(serves.getAsBoolean() && labelFits, now, runtime.wallMillis());
       fetchFromLeaves(current, now);
     }
     publish();
@@ -349,10 +379,9 @@ final class UpgradeDriver implements AutoCloseable {
 
   /** A release on trial raises nothing, because the loader must be able to go back. */
   private void raiseStamp() {
-    String oldest =
-        node.enrolled().isUpgradeFinished() ? DataStamp.THIS_RELEASE : DataStamp.LAST_RELEASE;
+    String oldest = enrolled.isUpgradeFinished() ? DataStamp.THIS_RELEASE : DataStamp.LAST_RELEASE;
     if (trial == null && !oldest.equals(stamped)) {
-      new DataStamp(node.state()).raise(oldest);
+      new DataStamp(state).raise(oldest);
       stamped = oldest;
     }
   }
@@ -376,7 +405,7 @@ final class UpgradeDriver implements AutoCloseable {
       return;
     }
     policyChanged = false;
-    PolicySnapshot policy = node.policy().snapshot();
+    PolicySnapshot policy = store.snapshot();
     UpgradeDocument document =
         policy
             .get(Kind.UPGRADE.text(), UpgradeDocument.NAME)
@@ -490,12 +519,13 @@ final class UpgradeDriver implements AutoCloseable {
               && Program.versionIn(own.running()).equals(current.document().version());
       current.settle(
           installed ? Stage.DONE : Stage.WAITING, installed ? Cause.NO_WAY_BACK : Cause.NONE);
-    } else if (!node.config().allowUpgrades()) {
+    } else if (!allowUpgrades) {
       current.settle(Stage.DONE, Cause.NOT_ALLOWED);
     } else if (!directory.canGoBack(own.installation())) {
       current.settle(Stage.DONE, Cause.NO_WAY_BACK);
     } else {
-      current.begin(new Switch(parts, own, current.document(), release));
+      current.begin(
+          new Switch(parts, turns, this::runBetweenRounds, own, current.document(), release));
     }
   }
 
@@ -523,7 +553,7 @@ final class UpgradeDriver implements AutoCloseable {
           failure.get().record());
     } else if (program == null || program.obstacle() != Cause.NONE) {
       current.settle(Stage.EXCLUDED, program == null ? Cause.NO_LOADER : program.obstacle());
-    } else if (!node.config().allowUpgrades()) {
+    } else if (!allowUpgrades) {
       current.settle(Stage.EXCLUDED, Cause.NOT_ALLOWED);
     } else if (release == null) {
       current.settle(Stage.EXCLUDED, Cause.NO_PACKAGE);
@@ -531,7 +561,7 @@ final class UpgradeDriver implements AutoCloseable {
       // The installed program is this release or a newer one. No peer may have the manifest by now.
       current.settle(stored.stage(), stored.cause());
     } else {
-      current.begin(new Switch(parts, program, document, release));
+      current.begin(new Switch(parts, turns, this::runBetweenRounds, program, document, release));
     }
   }
 
@@ -566,9 +596,8 @@ final class UpgradeDriver implements AutoCloseable {
   }
 
   private void record(String kind, String predicate, SwitchRecord subject) {
-    String name = node.advertisement().labels().getOrDefault("name", "");
-    node.events()
-        .record(kind, name, mesh.ownSite(), "node " + name + " " + predicate, subject.attempt());
+    String name = advertisement.labels().getOrDefault("name", "");
+    events.record(kind, name, mesh.ownSite(), "node " + name + " " + predicate, subject.attempt());
   }
 
   /** Leaves see only the other sites, so the leader stores what was pushed to a leaf. */
@@ -576,22 +605,21 @@ final class UpgradeDriver implements AutoCloseable {
     if (current.isRunning()
         && farFetch.isDone()
         && nowNanos - farFetchDueNanos >= 0
-        && node.policy().status().role() == PolicyStatus.Role.LEADER) {
+        && store.status().role() == PolicyStatus.Role.LEADER) {
       current.document().releases().values().stream()
           .filter(
-              release ->
-                  node.models().releases().get(release).isEmpty() && mesh.isOnlyAtLeaves(release))
+              release -> models.releases().get(release).isEmpty() && mesh.isOnlyAtLeaves(release))
           .findFirst()
           .ifPresent(
               release -> {
                 farFetchDueNanos = nowNanos + FAR_FETCH_PAUSE_NANOS;
-                farFetch = node.models().releases().fetch(release);
+                farFetch = models.releases().fetch(release);
               });
     }
   }
 
   private void deleteOldReleases() {
-    var unused = node.models().releases().deleteUnwanted();
+    var unused = models.releases().deleteUnwanted();
     Set<String> kept = new TreeSet<>(Set.of(program == null ? "" : program.release()));
     if (attempt != null) {
       attempt.document().ownRelease().map(ReleaseDirectory::nameOf).ifPresent(kept::add);
@@ -606,23 +634,22 @@ final class UpgradeDriver implements AutoCloseable {
 
   /** Stores the label before the peers see it. A node without policy keeps that of its last run. */
   private void publish() {
-    long now = node.runtime().nanos();
+    long now = runtime.nanos();
     Attempt current = attempt;
     advertiseRelease();
     published = current == null ? null : current.label();
     runningAttempt = current != null && current.isRunning() ? current.document().attempt() : "";
-    if (current != null || node.policy().snapshot().version() > 0) {
+    if (current != null || store.snapshot().version() > 0) {
       String label = current == null ? "" : current.label().text();
       file.save(label, turns.promises(now));
-      node.advertisement().setMeasured(UpgradeLabel.NAME, label);
-      labelFits =
-          label.isEmpty() || node.advertisement().state().labels().containsKey(UpgradeLabel.NAME);
+      advertisement.setMeasured(UpgradeLabel.NAME, label);
+      labelFits = label.isEmpty() || advertisement.state().labels().containsKey(UpgradeLabel.NAME);
     }
     if (!labelFits) {
       problems = List.of(UpgradeReports.labelsFull());
       return;
     }
-    boolean leads = node.policy().status().role() == PolicyStatus.Role.LEADER;
+    boolean leads = store.status().role() == PolicyStatus.Role.LEADER;
     if (current != null) {
       problems = UpgradeReports.problems(current, mesh, leads, now);
     } else {

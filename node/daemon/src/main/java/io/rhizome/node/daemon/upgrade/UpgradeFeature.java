@@ -4,46 +4,32 @@ package io.rhizome.node.daemon.upgrade;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.daemon.previous.StepBack;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.Models;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.v1.UpgradeStatus;
-import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Executor;
 
 /**
  * Moves this node to the release that the {@code Upgrade} of policy asks for, if its owner allows
  * it.
  */
 public final class UpgradeFeature implements Feature {
-  private final UpgradeContext node;
   private final UpgradeDriver driver;
+  private final Models models;
+  private final Executor blocking;
 
-  /**
-   * Creates the feature. It must start right after the models.
-   *
-   * @param program null if the node cannot switch, and only stores releases for its peers
-   * @param serves tests whether the node is ready
-   * @param restart ends the process with an exit status for the loader; must not block
-   */
-  public UpgradeFeature(
-      UpgradeContext node, @Nullable Program program, BooleanSupplier serves, IntConsumer restart)
-      throws IOException {
-    this.node = node;
-    driver = node.shutdown().add(new UpgradeDriver(node, program, serves, restart));
-  }
-
-  /** Sets the work for which a step back waits. Call it before the start. */
-  public void waitFor(StepBack work) {
-    driver.waitFor(work);
+  /** Creates the feature. It must start right after the models. */
+  public UpgradeFeature(UpgradeDriver driver, Models models, Executor blocking) {
+    this.driver = driver;
+    this.models = models;
+    this.blocking = blocking;
   }
 
   /** The upgrade as this node knows it. */
@@ -59,9 +45,8 @@ public final class UpgradeFeature implements Feature {
   @Override
   public List<PublicService> publicServices() {
     return List.of(
-        PublicService.of(
-                new UpgradeService(node.models().releases(), driver), UpgradeService.PERMISSIONS)
-            .blockingOn(node.blocking()));
+        PublicService.of(new UpgradeService(models.releases(), driver), UpgradeService.PERMISSIONS)
+            .blockingOn(blocking));
   }
 
   @Override

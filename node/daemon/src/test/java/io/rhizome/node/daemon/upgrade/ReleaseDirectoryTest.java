@@ -5,14 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.common.reflect.Reflection;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.daemon.previous.StepBack;
-import io.rhizome.node.policy.PolicySnapshot;
-import io.rhizome.node.policy.enrollment.Enrollments;
-import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
@@ -494,26 +490,28 @@ final class ReleaseDirectoryTest {
     assertThat(releases.isReadableBy("0.7.0")).isTrue();
   }
 
+  @SuppressWarnings("NullAway") // A switch that waits uses no peers and no models.
   private Switch waitingUndo(ReleaseDirectory releases) {
-    Map<String, Object> answers =
-        Map.of(
-            "runtime",
-            NodeRuntime.system(),
-            "enrolled",
-            new PolicyEnrolledMembers(Enrollments.of(PolicySnapshot.EMPTY)));
-    UpgradeContext node =
-        Reflection.newProxy(
-            UpgradeContext.class, (proxy, method, arguments) -> answers.get(method.getName()));
     Switch.Parts parts =
         new Switch.Parts(
-            node,
-            new MeshSurvey(node),
+            null,
+            null,
             releases,
-            new Turns(new TreeMap<>(), false),
+            null,
+            null,
+            () -> false,
+            () -> false,
+            new StepBack(() -> true, () -> true, () -> true),
+            NodeRuntime.system(),
             Runnable::run,
-            () -> StepBack.FREE,
             status -> {});
-    return new Switch(parts, new Program(installed, installed), UNDO, MODEL);
+    return new Switch(
+        parts,
+        new Turns(new TreeMap<>(), false),
+        Runnable::run,
+        new Program(installed, installed),
+        UNDO,
+        MODEL);
   }
 
   private Probation serve(String release, String boot) throws IOException {

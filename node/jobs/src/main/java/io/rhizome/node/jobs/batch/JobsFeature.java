@@ -8,6 +8,9 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.executor.example.VectorProbe;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobSpec;
@@ -31,21 +34,32 @@ import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
 import io.rhizome.node.jobs.site.StartConditions;
 import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.identity.MeshTls;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.members.Places;
 import io.rhizome.node.mesh.paths.PeerPaths;
+import io.rhizome.node.mesh.transport.Lane;
+import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.mesh.transport.RelayRule;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.placement.JobCopies;
 import io.rhizome.node.models.vectors.VectorsFeature;
-import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.node.policy.access.Access;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.policy.sites.SiteAccounts;
 import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.api.openai.LanguageModels;
+import io.rhizome.node.serving.dispatch.Serving;
+import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ports.rest.ClientRoutes;
 import io.rhizome.node.serving.ports.rest.RestRoutes;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -55,7 +69,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -106,36 +119,48 @@ public final class JobsFeature implements Feature, ClientRoutes {
    * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
    */
   public JobsFeature(
-      JobsContext node,
+      ThisNode node,
+      NodeConfig config,
+      Path directory,
+      StateDirectory state,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      MeshTls tls,
+      MeshChannels channels,
+      Access access,
+      PolicyRouting routing,
+      Serving serving,
+      ServedModels served,
+      Ingress ingress,
+      SiteAccounts accounts,
       Supplier<String> host,
-      SitesFeature sites,
       JobCopies copies,
-      VectorsFeature vectors)
+      VectorsFeature vectors,
+      EventLoops loops,
+      ShutdownSequence shutdown)
       throws IOException {
-    NodeConfig config = node.config();
-    SortedMap<String, String> labels = node.advertisement().labels();
-    this.jobThreads = node.runtime().blockingPool(node.shutdown(), "jobs-calls");
-    this.siteThreads = node.runtime().blockingPool(node.shutdown(), "jobs-peers");
-    Executor copying = node.runtime().blockingPool(node.shutdown(), "jobs-copies");
+    NodeRuntime runtime = loops.runtime();
+    this.jobThreads = runtime.blockingPool(shutdown, "jobs-calls");
+    this.siteThreads = runtime.blockingPool(shutdown, "jobs-peers");
+    Executor copying = runtime.blockingPool(shutdown, "jobs-copies");
     NodeConfig.Jobs limits = config.jobs();
     String self = node.id().toString();
-    String name = labels.getOrDefault("site", "");
-    Path directory = node.statePath("jobs");
+    String name = node.site();
+
     JobsDirectory.open(directory, warning -> log.warn("jobs: {}", warning));
     this.enabled = limits.enabled();
     this.peers =
         new GrpcSitePeers(
-            node.channels(), node.membership(), name, relaysOfSite(node), node.runtime()::nanos);
-    this.membership = node.membership();
-    JobTimer timer = (delay, task) -> node.runtime().delayed(delay).execute(task);
-    this.polls = new SitePolls(new PolledSite(), timer, node.runtime()::nanos);
+            channels, membership, name, relaysOfSite(membership, routing), runtime::nanos);
+    this.membership = membership;
+    JobTimer timer = (delay, task) -> runtime.delayed(delay).execute(task);
+    this.polls = new SitePolls(new PolledSite(), timer, runtime::nanos);
     Journal journal =
-        Journal.open(
-            directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
+        Journal.open(directory.resolve("journal"), limits.maxBytes(), runtime::nanos, log::warn);
     this.survivesStepBack =
-        () -> PreviousExpiry.keepsAll(journal, Instant.ofEpochMilli(node.runtime().wallMillis()));
-    SiteClock clock =
-        new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
+        () -> PreviousExpiry.keepsAll(journal, Instant.ofEpochMilli(runtime.wallMillis()));
+    SiteClock clock = new SiteClock(runtime::wallMillis, runtime::nanos, peers::clocks);
     AnswerEmbedders embedders = new AnswerEmbedders(vectors::fingerprintOf, vectors::isExempt);
     this.site =
         new IgniteSite(
@@ -146,17 +171,17 @@ public final class JobsFeature implements Feature, ClientRoutes {
                 free(limits.port()),
                 free(limits.dataPort()),
                 peers::neighbours,
-                node.tls().among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
+                tls.among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
                 limits.forced(),
                 limits.forgetNodeAfter(),
-                peer -> node.enrolled().current().revoked(NodeId.parse(peer)).isPresent(),
+                peer -> enrolled.current().revoked(NodeId.parse(peer)).isPresent(),
                 clock::isPast,
                 embedders),
             IsolatedIgnite::new,
-            node.runtime()::nanos,
+            runtime::nanos,
             timer);
     JobRights rights =
-        new JobRights(node.enrolled()::current, model -> node.names().current(model, 0).model());
+        new JobRights(enrolled::current, model -> served.names().current(model, 0).model());
     Function<JobSpec, Optional<String>> beyondRights =
         spec -> rights.checkThisNode(node.id(), name, spec);
     this.service =
@@ -164,45 +189,60 @@ public final class JobsFeature implements Feature, ClientRoutes {
             journal,
             rights,
             this::reportTo,
-            node.runtime()::wallMillis,
+            runtime::wallMillis,
             peer -> enabled && peers.isOfSite(peer),
-            node.runtime()::nanos);
-    String region = labels.getOrDefault("region", "");
+            runtime::nanos);
+    String region = node.region();
     EligibleSites offers =
         new EligibleSites(
-            () -> node.serving().view().current(node.runtime().nanos()),
-            node.names(),
+            () -> serving.view().current(runtime.nanos()),
+            served.names(),
             name,
             region,
             () ->
-                node.members().all().stream()
-                    .filter(member -> member.site().equals(node.traffic().site()))
+                members.all().stream()
+                    .filter(member -> member.site().equals(node.site()))
                     .allMatch(member -> Places.isEncrypted(member.labels())),
-            node.runtime());
+            runtime);
     InferenceItemRunner items =
         new InferenceItemRunner(
-            node.ingress(),
-            node.serving().inFlightBytes(),
+            ingress,
+            serving.inFlightBytes(),
             (spec, request) ->
                 kept()
-                    .avoided(spec, request, node.serving().view(request))
+                    .avoided(spec, request, serving.view(request))
                     .orElseGet(() -> offers.avoided(spec, request)),
             region,
             ITEM_TIMEOUT.toNanos(),
             config.request().maxBytes());
     RunSamples samples = new RunSamples();
     this.quoteService =
-        new QuoteService(node.serving(), copies, samples, name, node.workers(), this::refusal);
+        new QuoteService(
+            serving, copies, samples, name, config.executorConfig().workers(), this::refusal);
     MeshMarket market =
         new MeshMarket(
-            node, name, sites.accounts(), offers, rights, copies, samples, quoteService, items);
+            node.id(),
+            membership,
+            members,
+            channels.calls(Lane.CONTROL),
+            serving,
+            served.names(),
+            runtime::nanos,
+            name,
+            accounts,
+            offers,
+            rights,
+            copies,
+            samples,
+            quoteService,
+            items);
     JobContext context =
         new JobContext(self, site, journal, peers, clock, copying, market, embedders);
     this.lateJobs = () -> LateJobs.problem(name, context.schedulers().late());
     this.unwrittenSummary =
         () ->
             site.summaryFault()
-                .filter(fault -> node.state().failure().isEmpty())
+                .filter(fault -> state.failure().isEmpty())
                 .map(fault -> summaryProblem(node, fault));
     this.offloader =
         new Offloader(
@@ -210,17 +250,10 @@ public final class JobsFeature implements Feature, ClientRoutes {
             name,
             region,
             new GrpcOtherSites(
-                node.channels(),
-                node.membership(),
-                offers,
-                offers::relayRule,
-                rights,
-                node.runtime()::nanos));
+                channels, membership, offers, offers::relayRule, rights, runtime::nanos));
     PlacementConditions conditions =
         new PlacementConditions(
-            labels.getOrDefault("name", node.id().shortName()),
-            node.runtime().wall(),
-            new MainsPower(MainsPower.SUPPLIES, node.runtime()::nanos));
+            node.name(), runtime.wall(), new MainsPower(MainsPower.SUPPLIES, runtime::nanos));
     this.kept = new SiteBoundJobs(offloader, market, copies);
     StartConditions withinRights = job -> beyondRights.apply(job.spec());
     this.runner =
@@ -236,24 +269,20 @@ public final class JobsFeature implements Feature, ClientRoutes {
                 this::waiting,
                 runner::wake)
             : new NoJobs();
-    this.exchange = new JobExchangeService(jobs, rights, node.membership(), node.runtime()::nanos);
+    this.exchange = new JobExchangeService(jobs, rights, membership, runtime::nanos);
     LanguageModels languageModels =
-        new LanguageModels(
-            node.served(),
-            node.access(),
-            node.serving().engineNames(),
-            node.serving().engineDetails());
+        new LanguageModels(served, access, serving.engineNames(), serving.engineDetails());
     this.tenantJobs =
         new TenantJobs(
             jobs,
-            node.access(),
-            node.names(),
+            access,
+            served.names(),
             languageModels::meshName,
-            model -> embedderVersion(node.served(), model),
-            node.runtime());
-    this.publicService = new JobService(tenantJobs, node.loops()::timers, jobThreads);
+            model -> embedderVersion(served, model),
+            runtime);
+    this.publicService = new JobService(tenantJobs, loops::timers, jobThreads);
     this.storeService = new JobStoreService(jobs, journal, site);
-    node.shutdown().add(this::close);
+    shutdown.add(this::close);
   }
 
   /** Returns a name's current version if that is known to be a stored embedder, else 0. Blocks. */
@@ -305,10 +334,11 @@ public final class JobsFeature implements Feature, ClientRoutes {
   }
 
   /** Allows the relays that every job of this site may pass, whatever its route is. */
-  private static RelayRule relaysOfSite(JobsContext node) {
+  private static RelayRule relaysOfSite(Membership membership, PolicyRouting routing) {
     return relay -> {
-      Member self = node.membership().get().members().get(node.id());
-      return self != null && node.routing().mayCarry(self, relay)
+      MembershipView view = membership.get();
+      Member self = view.members().get(view.self());
+      return self != null && routing.mayCarry(self, relay)
           ? null
           : "a site's jobs stay within its residencyZone and securityLevel";
     };
@@ -365,11 +395,11 @@ public final class JobsFeature implements Feature, ClientRoutes {
                 + fault.remedy());
   }
 
-  private static Problem summaryProblem(JobsContext node, String fault) {
-    String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
+  private static Problem summaryProblem(ThisNode node, String fault) {
+    String name = node.name();
     return ProblemKind.DISK_FULL.of(
         name + " jobs",
-        node.traffic().site(),
+        node.site(),
         "the site's job store stays open, because node %s cannot write its summary: %s"
             .formatted(name, fault),
         "free space on the disk of the node's directory, or make jobs/ignite in it writable; the store then closes by itself");

@@ -12,10 +12,14 @@ import io.rhizome.node.jobs.site.ItemRunner;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.jobs.site.Market;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.placement.JobCopies;
 import io.rhizome.node.policy.sites.SiteAccounts;
+import io.rhizome.node.serving.dispatch.Serving;
 import io.rhizome.scheduler.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /** The {@link Market} of the mesh: prices from policy, and quotes from the sites. Thread-safe. */
 final class MeshMarket implements Market {
@@ -41,7 +46,12 @@ final class MeshMarket implements Market {
   /** The time for which a survey is reused, since each item and each claim reads one. */
   private static final long SURVEY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private final JobsContext node;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final PeerCalls peers;
+  private final Serving serving;
+  private final ModelNames names;
+  private final LongSupplier nanoClock;
   private final String home;
   private final SiteAccounts accounts;
   private final EligibleSites eligible;
@@ -61,7 +71,13 @@ final class MeshMarket implements Market {
    * @param items runs items without measuring them
    */
   MeshMarket(
-      JobsContext node,
+      NodeId self,
+      Membership membership,
+      KnownMembers members,
+      PeerCalls peers,
+      Serving serving,
+      ModelNames names,
+      LongSupplier nanoClock,
       String home,
       SiteAccounts accounts,
       EligibleSites eligible,
@@ -70,7 +86,12 @@ final class MeshMarket implements Market {
       RunSamples samples,
       QuoteService own,
       ItemRunner items) {
-    this.node = node;
+    this.membership = membership;
+    this.members = members;
+    this.peers = peers;
+    this.serving = serving;
+    this.names = names;
+    this.nanoClock = nanoClock;
     this.home = home;
     this.accounts = accounts;
     this.eligible = eligible;
@@ -79,16 +100,15 @@ final class MeshMarket implements Market {
     this.items = items;
     QuoteCache answers =
         new QuoteCache(
-            (id, request) -> id.equals(node.id()) ? own.quote(request) : ask(id, request),
-            node.runtime()::nanos);
+            (id, request) -> id.equals(self) ? own.quote(request) : ask(id, request), nanoClock);
     this.quotes = new SiteQuotes(home, answers, samples, accounts::facts, copies::denialReason);
-    this.meter = new ItemMeter(node.membership(), this::survey, home);
-    this.surveyedNanos = node.runtime().nanos();
+    this.meter = new ItemMeter(membership, this::survey, home);
+    this.surveyedNanos = nanoClock.getAsLong();
   }
 
   private CompletableFuture<GetQuoteResponse> ask(NodeId peer, GetQuoteRequest request) {
-    return node.peers()
-        .call(peer, JobQuoteServiceGrpc.getGetQuoteMethod(), request, PeerCalls.within(CALL_TIME));
+    return peers.call(
+        peer, JobQuoteServiceGrpc.getGetQuoteMethod(), request, PeerCalls.within(CALL_TIME));
   }
 
   static double cost(double pricePerGb, double bytes) {
@@ -97,10 +117,10 @@ final class MeshMarket implements Market {
 
   /** Returns a recent survey for a job. */
   synchronized SiteSurvey survey(JobSpec spec) {
-    if (node.runtime().nanos() - surveyedNanos >= SURVEY_NANOS) {
+    if (nanoClock.getAsLong() - surveyedNanos >= SURVEY_NANOS) {
       surveys.clear();
       pools.clear();
-      surveyedNanos = node.runtime().nanos();
+      surveyedNanos = nanoClock.getAsLong();
     }
     return surveys.computeIfAbsent(
         List.of(spec.model(), spec.version(), spec.tenant(), spec.source().region()),
@@ -110,25 +130,24 @@ final class MeshMarket implements Market {
                   .request(spec)
                   .orElseGet(() -> Request.entering(spec.model(), spec.version(), 0));
           return SiteSurvey.of(
-              node.serving().view(request),
-              node.membership().get().members().keySet(),
+              serving.view(request),
+              membership.get().members().keySet(),
               request,
-              node.names().current(spec.model(), 0).version(),
+              names.current(spec.model(), 0).version(),
               at -> rights.checkSite(at, spec));
         });
   }
 
   @Override
   public Optional<List<Quote>> quotes(JobSpec spec) {
-    return quotes.of(survey(spec), node.members().all().stream().map(KnownMember::site).toList());
+    return quotes.of(survey(spec), members.all().stream().map(KnownMember::site).toList());
   }
 
   /** An engine has slots for each model. All other models share the executors of their holders. */
   @Override
   public synchronized Set<String> pool(JobSpec spec) {
     return pools.computeIfAbsent(
-        survey(spec),
-        survey -> survey.pool(home, node.serving().isOfEngines(survey.key().model())));
+        survey(spec), survey -> survey.pool(home, serving.isOfEngines(survey.key().model())));
   }
 
   @Override
@@ -157,7 +176,7 @@ final class MeshMarket implements Market {
   }
 
   private CompletableFuture<Outcome> runMeasured(Job job, byte[] item, int tries) {
-    long begun = node.runtime().nanos();
+    long begun = nanoClock.getAsLong();
     int itemBytes = item.length;
     return items
         .run(job, item, tries)
@@ -166,7 +185,7 @@ final class MeshMarket implements Market {
               if (!(outcome instanceof Answered plain)) {
                 return outcome;
               }
-              Answered answered = meter.measure(job.spec(), plain, node.runtime().nanos() - begun);
+              Answered answered = meter.measure(job.spec(), plain, nanoClock.getAsLong() - begun);
               samples.add(
                   survey(job.spec()).key().model(),
                   answered.site(),
@@ -177,13 +196,13 @@ final class MeshMarket implements Market {
 
   @Override
   public void measure(Job job, List<byte[]> drawn, long meanBytes) throws InterruptedException {
-    long endNanos = node.runtime().nanos() + MEASURE_NANOS;
+    long endNanos = nanoClock.getAsLong() + MEASURE_NANOS;
     IdentityHashMap<byte[], CompletableFuture<Outcome>> runs = new IdentityHashMap<>();
     Map<String, List<Sample>> bySite = new HashMap<>();
     for (byte[] item : drawn) {
       try {
         if (runs.computeIfAbsent(item, first -> runMeasured(job, item, 0))
-                .get(endNanos - node.runtime().nanos(), TimeUnit.NANOSECONDS)
+                .get(endNanos - nanoClock.getAsLong(), TimeUnit.NANOSECONDS)
             instanceof Answered answered) {
           if (bySite.isEmpty()) {
             // The first run is often slow, so it stands for no other draw.

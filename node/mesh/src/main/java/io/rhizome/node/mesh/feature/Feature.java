@@ -9,10 +9,10 @@ import java.util.List;
 /**
  * A capability of the node that lives in one package. The node asks each feature once for its
  * services, routes and metrics, and opens its ports with them. It then starts the features in the
- * order of their creation, and drains them in the same order.
+ * order of the list in {@code Node}, and drains them in the same order.
  *
- * <p>A feature's constructor adds what must be closed to {@link FeatureContext#shutdown}. Calls may
- * arrive before {@link #start} and after {@link #drain}.
+ * <p>A feature's constructor adds what must be closed to the node's {@code ShutdownSequence}. Calls
+ * may arrive before {@link #start} and after {@link #drain}.
  */
 public interface Feature {
   /** The services for admitted peers on the mesh port. */

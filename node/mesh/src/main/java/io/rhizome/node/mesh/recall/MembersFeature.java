@@ -3,12 +3,17 @@ package io.rhizome.node.mesh.recall;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.members.Presence;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.mesh.members.SightingsFile;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import java.time.Duration;
@@ -20,34 +25,44 @@ public final class MembersFeature implements Feature {
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
-  private final MembersContext node;
+  private final KnownMembers members;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
   private final Sightings sightings;
   private final SightingsFile file;
   private final SightingInquiry inquiry;
 
   /** Creates the feature. The sightings have been restored from {@code file}. */
-  public MembersFeature(MembersContext node, SightingsFile file) {
-    this.node = node;
+  public MembersFeature(
+      NodeId self,
+      KnownMembers members,
+      LinkProfiles links,
+      PeerCalls peers,
+      SightingsFile file,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.members = members;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
     this.file = file;
-    sightings = node.members().sightings();
+    sightings = members.sightings();
     inquiry =
         new SightingInquiry(
-            node.id(),
-            node.members(),
-            peer -> node.links().to(peer).isMetered(),
+            self,
+            members,
+            peer -> links.to(peer).isMetered(),
             (peer, request) ->
-                node.peers()
-                    .call(
-                        peer,
-                        SightingServiceGrpc.getRecallMethod(),
-                        request,
-                        PeerCalls.within(CALL_TIMEOUT)));
+                peers.call(
+                    peer,
+                    SightingServiceGrpc.getRecallMethod(),
+                    request,
+                    PeerCalls.within(CALL_TIMEOUT)));
     inquiry.skip(
         peer -> {
-          String site = node.links().traffic().siteOf(peer);
-          return node.links().prices().isLeaf(site) && !site.equals(node.links().traffic().site());
+          String site = links.traffic().siteOf(peer);
+          return links.prices().isLeaf(site) && !site.equals(links.traffic().site());
         });
-    node.shutdown().add(() -> file.save(sightings.current().values(), node.runtime().wallMillis()));
+    shutdown.add(() -> file.save(sightings.current().values(), runtime.wallMillis()));
   }
 
   @Override
@@ -58,7 +73,7 @@ public final class MembersFeature implements Feature {
   @Override
   public void addMetrics(PrometheusMeterRegistry registry) {
     for (Presence status : Presence.values()) {
-      Gauge.builder("rhizome.members", () -> node.members().count(status))
+      Gauge.builder("rhizome.members", () -> members.count(status))
           .description("Enrolled nodes as this node sees them, itself included, by status")
           .tags("status", status.name().toLowerCase(Locale.ROOT))
           .register(registry);
@@ -67,17 +82,17 @@ public final class MembersFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return AbsenceProblems.of(node.members().all());
+    return AbsenceProblems.of(members.all());
   }
 
   @Override
   public void start() {
-    node.every(PERIOD, this::tick);
+    shutdown.add(runtime.every(PERIOD, this::tick));
   }
 
   private void tick() {
     sightings.tick();
-    inquiry.tick(node.runtime().nanos());
-    file.saveIfDue(sightings.current().values(), node.runtime().wallMillis());
+    inquiry.tick(runtime.nanos());
+    file.saveIfDue(sightings.current().values(), runtime.wallMillis());
   }
 }

@@ -55,8 +55,7 @@ final class MeshConnections {
   private final LongSupplier nanoClock;
   private volatile Function<RelayTicket, @Nullable CircuitEnd> circuits = ticket -> null;
   private volatile @Nullable ServerChannel listening;
-  private volatile Function<NodeId, CompletableFuture<Void>> lookup =
-      peer -> CompletableFuture.completedFuture(null);
+  private final Function<NodeId, CompletableFuture<Void>> lookup;
 
   /** The addresses of a connection that this node opened to a relay. */
   private record Dialled(@Nullable SocketAddress local, SocketAddress relay) {}
@@ -77,8 +76,13 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(EnrolledMembers enrolled, LinkProfiles links, LongSupplier nanoClock) {
+  MeshConnections(
+      EnrolledMembers enrolled,
+      Function<NodeId, CompletableFuture<Void>> lookup,
+      LinkProfiles links,
+      LongSupplier nanoClock) {
     this.enrolled = enrolled;
+    this.lookup = lookup;
     this.links = links;
     this.nanoClock = nanoClock;
   }
@@ -182,10 +186,6 @@ final class MeshConnections {
     if (connection.inHandshake.getAndSet(false)) {
       handshakes.end(connection.from);
     }
-  }
-
-  void setLookup(Function<NodeId, CompletableFuture<Void>> next) {
-    lookup = next;
   }
 
   /** Returns the relay that this node dialled for a connection, or null. */

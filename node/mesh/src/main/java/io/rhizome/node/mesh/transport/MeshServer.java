@@ -47,6 +47,8 @@ public final class MeshServer implements AutoCloseable {
    * Starts the server.
    *
    * @param enrolled the nodes that may call the services that are not open
+   * @param lookup finds the enrollment of a peer that connects. The peer's calls wait for it, so
+   *     the number of lookups and their time must be bounded.
    * @param inFlight the memory budget for forwarded requests and joins
    * @param join open to any caller that completes the TLS handshake
    * @param maxMessageBytes the size limit of messages, unless a service states a higher one
@@ -56,6 +58,7 @@ public final class MeshServer implements AutoCloseable {
       InetSocketAddress address,
       MeshTls tls,
       EnrolledMembers enrolled,
+      Function<NodeId, CompletableFuture<Void>> lookup,
       LinkProfiles links,
       InFlightBytes inFlight,
       List<PeerService> services,
@@ -63,7 +66,8 @@ public final class MeshServer implements AutoCloseable {
       EventLoops loops,
       int maxMessageBytes)
       throws IOException {
-    MeshConnections connections = new MeshConnections(enrolled, links, loops.runtime()::nanos);
+    MeshConnections connections =
+        new MeshConnections(enrolled, lookup, links, loops.runtime()::nanos);
     EnrolledPeerInterceptor admittedOnly = new EnrolledPeerInterceptor(enrolled);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
@@ -120,14 +124,6 @@ public final class MeshServer implements AutoCloseable {
    */
   public void acceptThrough(NodeId relay, Endpoint at, RelayTicket ticket) {
     connections.acceptThrough(relay, at, ticket, loops);
-  }
-
-  /**
-   * Sets what finds the admission of a peer that connects. Its calls wait for the result, so the
-   * number of lookups and their time must be bounded.
-   */
-  public void setLookup(Function<NodeId, CompletableFuture<Void>> lookup) {
-    connections.setLookup(lookup);
   }
 
   /** Closes the connections of nodes that are not admitted any more. Thread-safe. */

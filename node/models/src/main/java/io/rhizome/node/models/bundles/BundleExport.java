@@ -4,12 +4,15 @@ package io.rhizome.node.models.bundles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.Envelopes;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.BlockingClientStream.MessageSink;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.bundles.format.BundleException;
 import io.rhizome.node.models.bundles.format.BundleHead;
 import io.rhizome.node.models.bundles.format.BundleReader;
@@ -21,12 +24,14 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.enrollment.OperatorTrust;
 import io.rhizome.node.policy.enrollment.RevokedBody;
 import io.rhizome.node.policy.quorum.DeliveredPolicy;
+import io.rhizome.node.policy.revocations.Revocations;
 import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -73,7 +78,12 @@ final class BundleExport {
   private static final Duration STALE = Duration.ofMinutes(1);
   private static final int MAX_NAMED_SITES = 10;
 
-  private final BundlesContext node;
+  private final PolicyStore store;
+  private final Revocations revocations;
+  private final KnownMembers members;
+  private final PolicyRouting currentRouting;
+  private final Models models;
+  private final NodeRuntime runtime;
   private final DeliveredPolicy delivery;
   private final Supplier<CompletableFuture<UpgradeStatus>> upgrade;
   private final WriteBundleRequest request;
@@ -85,12 +95,22 @@ final class BundleExport {
   private record Keyed(Item item, ByteString key) {}
 
   BundleExport(
-      BundlesContext node,
+      PolicyStore store,
+      Revocations revocations,
+      KnownMembers members,
+      PolicyRouting routing,
+      Models models,
+      NodeRuntime runtime,
       DeliveredPolicy delivery,
       Supplier<CompletableFuture<UpgradeStatus>> upgrade,
       WriteBundleRequest request,
       BooleanSupplier cancelled) {
-    this.node = node;
+    this.store = store;
+    this.revocations = revocations;
+    this.members = members;
+    currentRouting = routing;
+    this.models = models;
+    this.runtime = runtime;
     this.delivery = delivery;
     this.upgrade = upgrade;
     this.request = request;
@@ -100,7 +120,7 @@ final class BundleExport {
   /** Sends the header, and then the body. */
   void send(MessageSink<WriteBundleResponse> sink)
       throws BundleException, ModelException, IOException {
-    if (!node.policy().snapshot().isProtected()) {
+    if (!store.snapshot().isProtected()) {
       throw new BundleException(
           "this mesh is not protected, so a site could not verify a bundle's policy; run: `rhizome policy protect`");
     }
@@ -109,11 +129,11 @@ final class BundleExport {
           "signer: an operator's id has 32 bytes, not " + request.getSigner().size());
     }
     // The age is read before the policy, which can only get newer.
-    PolicyStatus status = node.policy().status();
-    long nowMillis = node.runtime().wallMillis();
-    PolicyImage policy = await(node.policy().whole().toCompletableFuture());
+    PolicyStatus status = store.status();
+    long nowMillis = runtime.wallMillis();
+    PolicyImage policy = await(store.whole().toCompletableFuture());
     List<Roster.Entry> nodes =
-        nodesOfSite(Enrollments.of(node.revocations().current().applyTo(policy.snapshot())));
+        nodesOfSite(Enrollments.of(revocations.current().applyTo(policy.snapshot())));
     addModels(policy.snapshot(), nodes);
     addReleases(new VersionDocuments(policy.snapshot()), nodes);
     if (items.size() > BundleHead.MAX_ITEMS) {
@@ -171,7 +191,7 @@ final class BundleExport {
   private void warnOfRevokedSigners(PolicySnapshot policy) {
     OperatorTrust trust = OperatorTrust.of(policy);
     List<KnownMember> away =
-        node.members().all().stream()
+        members.all().stream()
             .filter(member -> !member.present() && member.site().equals(request.getSite()))
             .toList();
     for (Resource revoked : policy.list(EnrollmentKind.REVOKED.text()).values()) {
@@ -204,9 +224,9 @@ final class BundleExport {
             .formatted(BundleHead.MAX_ITEMS, count));
   }
 
-  private List<Roster.Entry> nodesOfSite(Enrollments members) throws BundleException {
+  private List<Roster.Entry> nodesOfSite(Enrollments enrollments) throws BundleException {
     List<Roster.Entry> nodes =
-        members.nodes().stream()
+        enrollments.nodes().stream()
             .filter(entry -> OwnSite.of(entry.labels()).equals(request.getSite()))
             .toList();
     if (nodes.isEmpty() || request.getSite().isEmpty()) {
@@ -214,7 +234,7 @@ final class BundleExport {
           "site: no node was enrolled at '%.128s'; `rhizome site ls` lists the sites, such as: %s"
               .formatted(
                   request.getSite(),
-                  members.nodes().stream()
+                  enrollments.nodes().stream()
                       .map(entry -> OwnSite.of(entry.labels()))
                       .filter(site -> !site.isEmpty())
                       .distinct()
@@ -230,7 +250,7 @@ final class BundleExport {
     if (request.getModelsCount() > BundleHead.MAX_ITEMS) {
       throw tooMany(request.getModelsCount());
     }
-    PolicyRouting routing = node.routing().under(policy);
+    PolicyRouting routing = currentRouting.under(policy);
     for (WriteBundleRequest.Model wanted : request.getModelsList()) {
       try {
         Manifest.requireName("model", wanted.getName());
@@ -239,8 +259,8 @@ final class BundleExport {
       }
       List<Roster.Entry> allowed = allowedNodes(routing, wanted.getName(), nodes);
       SignedManifest manifest =
-          await(node.models().fetchAhead(wanted.getName(), wanted.getVersion(), progress -> {}));
-      if (node.models().manifest(manifest.id()).isEmpty()) {
+          await(models.fetchAhead(wanted.getName(), wanted.getVersion(), progress -> {}));
+      if (models.manifest(manifest.id()).isEmpty()) {
         throw new BundleException(
             "no present operator signed %s; run: `rhizome model sign`".formatted(manifest));
       }
@@ -259,7 +279,7 @@ final class BundleExport {
       PolicyRouting routing, String model, List<Roster.Entry> nodes) throws BundleException {
     // Only a node's own labels say whether its device is encrypted.
     Map<NodeId, Map<String, String>> lastSeen = new HashMap<>();
-    node.members().all().forEach(member -> lastSeen.put(member.id(), member.labels()));
+    members.all().forEach(member -> lastSeen.put(member.id(), member.labels()));
     List<Roster.Entry> allowed = new ArrayList<>();
     String refusal = "";
     for (Roster.Entry entry : nodes) {
@@ -301,7 +321,7 @@ final class BundleExport {
             "platform: policy names no release for '%.64s', only for %s"
                 .formatted(platform, String.join(", ", releases.keySet())));
       }
-      Item unused = add(await(node.models().releases().fetch(Digest.parse(id))), nodes);
+      Item unused = add(await(models.releases().fetch(Digest.parse(id))), nodes);
     }
     if (!documents.isUpgradeComplete() && !hasNothingToSwitch(await(upgrade.get()))) {
       warnings.add(
@@ -339,9 +359,7 @@ final class BundleExport {
         BundleContents.newBuilder()
             .setPolicy(ByteString.copyFrom(PolicyCodec.encode(policy)))
             .setEpoch(ByteString.copyFrom(delivery.encodedEpoch()));
-    node.revocations()
-        .encode(true)
-        .forEach(each -> contents.addRevocations(ByteString.copyFrom(each)));
+    revocations.encode(true).forEach(each -> contents.addRevocations(ByteString.copyFrom(each)));
     for (Keyed each : items.values()) {
       contents
           .addItemsBuilder()
@@ -367,7 +385,7 @@ final class BundleExport {
 
   private void sendFiles(Item item, BundleCipher cipher, MessageSink<WriteBundleResponse> sink)
       throws IOException {
-    Path directory = node.models().verifiedFiles(item.manifest());
+    Path directory = models.verifiedFiles(item.manifest());
     ByteBuffer buffer = ByteBuffer.allocate(BundleHead.PIECE_BYTES);
     for (Manifest.File file : item.files()) {
       try (FileChannel channel = FileChannel.open(directory.resolve(file.name()))) {

@@ -3,13 +3,17 @@ package io.rhizome.node.models.bundles;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.models.ModelIntake;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.bundles.format.BundleException;
 import io.rhizome.node.models.bundles.format.BundleReader;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.vectors.VectorsFeature;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.enrollment.OperatorTrust;
+import io.rhizome.node.policy.revocations.Revocations;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -31,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  * Blocks; not thread-safe.
  */
 final class BundleImport implements AutoCloseable {
-  private final BundlesContext node;
+  private final PolicyStore store;
+  private final Revocations revocations;
+  private final Models models;
+  private final EventSink events;
   private final BundleOpener opener;
   private final SiteBundles bundles;
   private final BundleReader reader;
@@ -50,12 +57,22 @@ final class BundleImport implements AutoCloseable {
    */
   private record Section(Item item, Manifest.File file, @Nullable BundleCipher cipher) {}
 
-  BundleImport(BundlesContext node, BundleOpener opener, SiteBundles bundles, BundleReader reader) {
-    this.node = node;
+  BundleImport(
+      PolicyStore store,
+      Revocations revocations,
+      Models models,
+      EventSink events,
+      BundleOpener opener,
+      SiteBundles bundles,
+      BundleReader reader) {
+    this.store = store;
+    this.revocations = revocations;
+    this.models = models;
+    this.events = events;
     this.opener = opener;
     this.bundles = bundles;
     this.reader = reader;
-    intake = node.models().newIntake();
+    intake = models.newIntake();
     start = ByteString.copyFrom(reader.head().encode());
   }
 
@@ -94,7 +111,7 @@ final class BundleImport implements AutoCloseable {
   private Part describePolicy(OpenedBundle opened) {
     String name = "policy version " + opened.version();
     if (opened.notNewer() == null) {
-      return part(name, true, "replaces version " + node.policy().snapshot().version());
+      return part(name, true, "replaces version " + store.snapshot().version());
     }
     return bundles.confirms(opened)
         ? part(name, true, "confirms the version that this node has")
@@ -109,7 +126,7 @@ final class BundleImport implements AutoCloseable {
       parts.add(part(item.name(), false, denialReason.get()));
       return null;
     }
-    if (node.models().manifest(item.manifest().id()).filter(choice::trusts).isPresent()) {
+    if (models.manifest(item.manifest().id()).filter(choice::trusts).isPresent()) {
       boolean toServe = !item.isRelease() && !bundles.hasSeen(opened) && !isServedHere(item);
       if (!bundles.hasSeen(opened)) {
         wanted.add(item);
@@ -131,7 +148,7 @@ final class BundleImport implements AutoCloseable {
   }
 
   private boolean isServedHere(Item item) {
-    return node.models().resident().stream()
+    return models.resident().stream()
         .anyMatch(held -> held.manifest().equals(item.id()) && held.state().isServed());
   }
 
@@ -171,13 +188,13 @@ final class BundleImport implements AutoCloseable {
     // The node's policy may have changed while the files arrived.
     OpenedBundle whole = opener.open(start);
     ItemChoice choice = bundles.choose(whole);
-    List<Item> models = wanted.stream().filter(item -> !item.isRelease()).toList();
+    List<Item> arriving = wanted.stream().filter(item -> !item.isRelease()).toList();
     List<SignedManifest> switching =
-        models.stream().filter(choice::isUnhindered).map(Item::manifest).toList();
+        arriving.stream().filter(choice::isUnhindered).map(Item::manifest).toList();
     vectors.checkBundle(
-        models.stream().map(Item::manifest).toList(),
+        arriving.stream().map(Item::manifest).toList(),
         switching,
-        whole.notNewer() == null ? whole.policy().snapshot() : node.policy().snapshot(),
+        whole.notNewer() == null ? whole.policy().snapshot() : store.snapshot(),
         replace);
     int lacked = bundles.newRevocations(whole).size();
     intake.keep(() -> bundles.record(whole, wanted, true));
@@ -210,26 +227,22 @@ final class BundleImport implements AutoCloseable {
             .map(Part::getName)
             .limit(5)
             .collect(Collectors.joining(", "));
-    node.events()
-        .record(
-            "bundle-imported",
-            site,
-            site,
-            "site %s took a bundle with %s".formatted(site, taken),
-            whole.head().id());
+    events.record(
+        "bundle-imported",
+        site,
+        site,
+        "site %s took a bundle with %s".formatted(site, taken),
+        whole.head().id());
     return ImportBundleResponse.newBuilder().addAllParts(parts).build();
   }
 
   private void nameUntrustedModels(OpenedBundle whole) {
     OperatorTrust trust =
         OperatorTrust.of(
-            node.revocations()
+            revocations
                 .current()
-                .applyTo(
-                    whole.notNewer() == null
-                        ? whole.policy().snapshot()
-                        : node.policy().snapshot()));
-    for (SignedManifest stored : node.models().manifests()) {
+                .applyTo(whole.notNewer() == null ? whole.policy().snapshot() : store.snapshot()));
+    for (SignedManifest stored : models.manifests()) {
       NodeId signer = NodeId.of(stored.signer());
       if (!trust.counts(signer, stored.id())
           && wanted.stream().noneMatch(item -> item.manifest().id().equals(stored.id()))) {

@@ -4,7 +4,10 @@ package io.rhizome.node.models.bundles;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.BundleLedger;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.store.Digest;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.LongSupplier;
 
 /**
  * Lets this node serve the versions that bundles have brought to its site. A node that serves an
@@ -20,15 +24,24 @@ import java.util.concurrent.CompletionException;
  * decides instead, the files only wait for it. Call {@link #advance} from one thread.
  */
 final class BundleLoads {
-  private final BundlesContext node;
+  private final PolicyStore store;
+  private final PolicyRouting routing;
+  private final Models models;
   private final OwnSite site;
   private final Retries retries;
   private final Map<String, CompletableFuture<?>> running = new HashMap<>();
 
-  BundleLoads(BundlesContext node, OwnSite site) {
-    this.node = node;
+  BundleLoads(
+      OwnSite site,
+      PolicyStore store,
+      PolicyRouting routing,
+      Models models,
+      LongSupplier nanoClock) {
+    this.store = store;
+    this.routing = routing;
+    this.models = models;
     this.site = site;
-    retries = new Retries(node.runtime()::nanos);
+    retries = new Retries(nanoClock);
   }
 
   /** Begins the loads that are due, and returns those that are done or no longer wanted. */
@@ -38,7 +51,7 @@ final class BundleLoads {
     running.keySet().retainAll(steps);
     List<BundleLedger.Load> ended = new ArrayList<>();
     for (BundleLedger.Load load : loads) {
-      if (node.policy().snapshot().version() >= load.getPolicyVersion() && advance(load)) {
+      if (store.snapshot().version() >= load.getPolicyVersion() && advance(load)) {
         ended.add(load);
       }
     }
@@ -55,8 +68,7 @@ final class BundleLoads {
     }
     // Without a holder at the site, the files would cross its link.
     if (retries.isDue(load.getManifest()) && isHeld(load, true)) {
-      running.put(
-          load.getManifest(), node.models().serveDelivered(load.getModel(), load.getVersion()));
+      running.put(load.getManifest(), models.serveDelivered(load.getModel(), load.getVersion()));
     }
     return false;
   }
@@ -79,20 +91,20 @@ final class BundleLoads {
   /** A copy that placement has loaded first still needs its pin. */
   private boolean isWanted(BundleLedger.Load load) {
     String model = load.getModel();
-    VersionDocuments documents = new VersionDocuments(node.policy().snapshot());
+    VersionDocuments documents = new VersionDocuments(store.snapshot());
     List<Residency> served =
-        node.models().resident().stream()
+        models.resident().stream()
             .filter(held -> held.model().equals(model) && held.state().isServed())
             .toList();
     return (load.getFirst() || (!served.isEmpty() && !documents.hasRollout(model)))
         && served.stream().allMatch(held -> held.version() <= load.getVersion())
         && !documents.excludes(model, load.getVersion())
-        && node.routing().checkHolder(model, node.id(), site.labels()) == null
+        && routing.checkHolder(model, site.self(), site.labels()) == null
         && isHeld(load, false);
   }
 
   private boolean isHeld(BundleLedger.Load load, boolean onlyPresent) {
-    return node.models().manifest(Digest.parse(load.getManifest())).isPresent()
+    return models.manifest(Digest.parse(load.getManifest())).isPresent()
         || site.holds(load.getModel(), load.getManifest(), onlyPresent);
   }
 

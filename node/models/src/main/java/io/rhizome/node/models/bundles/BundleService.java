@@ -15,20 +15,19 @@ import io.rhizome.node.models.bundles.format.BundleReader;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.support.ModelResponses;
 import io.rhizome.node.models.vectors.VectorsFeature;
-import io.rhizome.node.policy.quorum.DeliveredPolicy;
 import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.ImportBundleRequest;
 import io.rhizome.v1.ImportBundleResponse;
-import io.rhizome.v1.UpgradeStatus;
 import io.rhizome.v1.WriteBundleRequest;
 import io.rhizome.v1.WriteBundleResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@code rhizome.v1.BundleService}. Its handlers block. */
@@ -40,29 +39,28 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
 
   private static final int MAX_WRITES = 2;
 
-  private final BundlesContext node;
-  private final DeliveredPolicy policy;
   private final BundleOpener opener;
-  private final SiteBundles bundles;
+
   private final VectorsFeature vectors;
-  private final Supplier<CompletableFuture<UpgradeStatus>> upgrade;
+  private final BiFunction<WriteBundleRequest, BooleanSupplier, BundleExport> newExport;
+  private final Function<BundleReader, BundleImport> newImport;
+  private final LongSupplier nanoClock;
   private final Semaphore writing = new Semaphore(MAX_WRITES);
   private final Semaphore importing = new Semaphore(1);
   private volatile boolean draining;
 
   BundleService(
-      BundlesContext node,
-      DeliveredPolicy policy,
       BundleOpener opener,
-      SiteBundles bundles,
-      Supplier<CompletableFuture<UpgradeStatus>> upgrade,
-      VectorsFeature vectors) {
-    this.vectors = vectors;
-    this.upgrade = upgrade;
-    this.node = node;
-    this.policy = policy;
+      VectorsFeature vectors,
+      BiFunction<WriteBundleRequest, BooleanSupplier, BundleExport> newExport,
+      Function<BundleReader, BundleImport> newImport,
+      LongSupplier nanoClock) {
     this.opener = opener;
-    this.bundles = bundles;
+
+    this.vectors = vectors;
+    this.newExport = newExport;
+    this.newImport = newImport;
+    this.nanoClock = nanoClock;
   }
 
   /** Ends the calls, for which a stopping node would otherwise wait. */
@@ -82,10 +80,11 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
     Context context = Context.current();
     BooleanSupplier ended = () -> draining || context.isCancelled();
     try {
-      new BundleExport(node, policy, upgrade, request, ended)
+      newExport
+          .apply(request, ended)
           .send(
               message -> {
-                BlockingFlowControl.await(call, ended, node.runtime()::nanos);
+                BlockingFlowControl.await(call, ended, nanoClock);
                 if (ended.getAsBoolean()) {
                   throw new IOException("the node is stopping, or the call has ended");
                 }
@@ -163,7 +162,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
         if (!importing.tryAcquire()) {
           throw busy("this node is taking in another bundle");
         }
-        running = new BundleImport(node, opener, bundles, reader);
+        running = newImport.apply(reader);
       }
       if (bytesUntilStep <= 0) {
         bytesUntilStep = STEP_BYTES;

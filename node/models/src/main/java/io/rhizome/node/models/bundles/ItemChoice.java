@@ -5,6 +5,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.mesh.identity.Signing;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.enrollment.Enrollments;
+import io.rhizome.node.policy.revocations.Revocations;
 import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
@@ -30,23 +31,28 @@ final class ItemChoice {
   private final boolean followsAnother;
   private final boolean late;
 
-  ItemChoice(BundlesContext node, OwnSite site, Ledger ledger, OpenedBundle bundle) {
+  ItemChoice(
+      PolicySnapshot own,
+      Revocations revocations,
+      PolicyRouting current,
+      long nowMillis,
+      OwnSite site,
+      Ledger ledger,
+      OpenedBundle bundle) {
     this.site = site;
     this.ledger = ledger;
-    PolicySnapshot own = node.policy().snapshot();
+
     PolicySnapshot policy =
-        bundle.notNewer() == null
-            ? node.revocations().current().applyTo(bundle.policy().snapshot())
-            : own;
+        bundle.notNewer() == null ? revocations.current().applyTo(bundle.policy().snapshot()) : own;
     Enrollments members =
-        bundle.notNewer() == null ? Enrollments.of(policy) : node.enrolled().current();
+        bundle.notNewer() == null ? Enrollments.of(policy) : site.enrolled().current();
     documents = new VersionDocuments(policy);
     signers = Signing.ofManifests(members);
-    routing = node.routing().under(policy);
+    routing = current.under(policy);
     labels = site.labels();
     followsAnother =
         ledger.hasSeen(bundle.head().id())
-            || bundle.writtenMillis() <= ledger.latestMillis(node.runtime().wallMillis());
+            || bundle.writtenMillis() <= ledger.latestMillis(nowMillis);
     late = followsAnother || bundle.version() < own.version();
   }
 

@@ -12,7 +12,10 @@ import io.rhizome.mesh.v1.BundlePeerServiceGrpc;
 import io.rhizome.mesh.v1.GetBundleRequest;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.ClockReading;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.models.bundles.BundleOpener.ExcerptAtVoterException;
 import io.rhizome.node.models.bundles.format.BundleException;
@@ -21,7 +24,10 @@ import io.rhizome.node.models.support.BoundedWait;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.quorum.DeliveredPolicy;
+import io.rhizome.node.policy.revocations.Revocations;
+import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
@@ -63,7 +69,13 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   private static final StateFormat<ByteString> START =
       StateFormat.derived(new StateFormat.Codec<>(ByteString::toByteArray, ByteString::copyFrom));
 
-  private final BundlesContext node;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final PeerCalls peers;
+  private final PolicyStore store;
+  private final Revocations revocations;
+  private final PolicyRouting routing;
+  private final NodeRuntime runtime;
   private final OwnSite site;
   private final BundleOpener opener;
   private final DeliveredPolicy policy;
@@ -99,26 +111,44 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
-  SiteBundles(BundlesContext node, OwnSite site, BundleOpener opener, DeliveredPolicy policy) {
-    this.node = node;
+  SiteBundles(
+      OwnSite site,
+      BundleOpener opener,
+      DeliveredPolicy policy,
+      BundleLoads loads,
+      StateDirectory state,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      PeerCalls peers,
+      PolicyStore store,
+      Revocations revocations,
+      PolicyRouting routing,
+      NodeRuntime runtime) {
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.peers = peers;
+    this.store = store;
+    this.revocations = revocations;
+    this.routing = routing;
+    this.runtime = runtime;
     this.site = site;
     this.opener = opener;
     this.policy = policy;
-    directory = node.state().in("bundles");
+    directory = state.in("bundles");
     file =
         directory.file(
             "ledger",
             StateFormat.fetched(
                 new StateFormat.Codec<>(BundleLedger::toByteArray, BundleLedger::parseFrom)));
     ledger = file.read().map(Ledger::new).orElse(Ledger.EMPTY);
-    loads = new BundleLoads(node, site);
-    retries = new Retries(node.runtime()::nanos);
-    driver = node.runtime().rounds("bundles", this);
+    this.loads = loads;
+    retries = new Retries(runtime::nanos);
+    driver = runtime.rounds("bundles", this);
   }
 
   void start() {
     advertise();
-    node.membership().onChange(view -> wake());
+    membership.onChange(view -> wake());
     wake();
   }
 
@@ -129,11 +159,12 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private void advertise() {
-    node.advertisement().setMeasured(LABEL, String.join(",", ledger.keptIds()));
+    advertisement.setMeasured(LABEL, String.join(",", ledger.keptIds()));
   }
 
   ItemChoice choose(OpenedBundle bundle) {
-    return new ItemChoice(node, site, ledger, bundle);
+    return new ItemChoice(
+        store.snapshot(), revocations, routing, runtime.wallMillis(), site, ledger, bundle);
   }
 
   boolean hasSeen(OpenedBundle bundle) {
@@ -142,12 +173,10 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
 
   /** Returns whether a bundle shows that this node's policy was the newest later than is known. */
   boolean confirms(OpenedBundle bundle) {
-    return bundle.version() == node.policy().snapshot().version()
+    return bundle.version() == store.snapshot().version()
         && !policy.isSuperseded(bundle.epoch())
         && ledger.takesConfirmation(
-            bundle.version(),
-            bundle.head().header().getConfirmedMillis(),
-            node.runtime().wallMillis());
+            bundle.version(), bundle.head().header().getConfirmedMillis(), runtime.wallMillis());
   }
 
   /**
@@ -178,7 +207,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     if (!policy.isSuperseded(bundle.epoch())) {
       next =
           next.withConfirmation(
-              bundle.version(), header.getConfirmedMillis(), node.runtime().wallMillis());
+              bundle.version(), header.getConfirmedMillis(), runtime.wallMillis());
     }
     try {
       directory.file(id, START).write(bundle.start());
@@ -200,8 +229,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
    */
   private long versionToKeep(OpenedBundle bundle) {
     boolean reached =
-        bundle.version() <= node.policy().snapshot().version()
-            && !policy.isSuperseded(bundle.epoch());
+        bundle.version() <= store.snapshot().version() && !policy.isSuperseded(bundle.epoch());
     return bundle.notNewer() == null || reached ? bundle.version() : 0;
   }
 
@@ -242,15 +270,14 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     } finally {
       // These come second, because policy may have admitted their signers.
       int unused =
-          node.revocations()
-              .merge(newRevocations(bundle).stream().map(PolicyCodec::encode).toList());
+          revocations.merge(newRevocations(bundle).stream().map(PolicyCodec::encode).toList());
       wake();
     }
   }
 
   /** Returns the bundle's revocations that this node lacks. */
   List<Origin> newRevocations(OpenedBundle bundle) {
-    return bundle.revocations().stream().filter(node.revocations().current()::lacks).toList();
+    return bundle.revocations().stream().filter(revocations.current()::lacks).toList();
   }
 
   /** Returns the start of a kept bundle for a node of this site. Blocks. */
@@ -267,10 +294,10 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   long policyAgeNanos() {
     BundleLedger known = ledger.stored();
     if (known.getConfirmedMillis() == 0
-        || node.policy().snapshot().version() < known.getConfirmedVersion()) {
+        || store.snapshot().version() < known.getConfirmedVersion()) {
       return Long.MAX_VALUE;
     }
-    return age.nanos(known.getConfirmedMillis(), ClockReading.of(node.runtime()));
+    return age.nanos(known.getConfirmedMillis(), ClockReading.of(runtime));
   }
 
   void addMetrics(MeterRegistry registry) {
@@ -298,11 +325,11 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
 
   private List<Offer> offers() {
     List<Offer> offers = new ArrayList<>();
-    for (Member peer : node.membership().get().members().values()) {
+    for (Member peer : membership.get().members().values()) {
       String label = peer.state().labels().get(LABEL);
       if (label != null
           && peer.status().usable()
-          && !peer.id().equals(node.id())
+          && !peer.id().equals(site.self())
           && site.contains(peer.id())) {
         Stream.of(label.split(",", -1))
             .limit(Ledger.MAX_KEPT)
@@ -314,7 +341,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private Optional<BundleLedger.Kept> unapplied() {
-    return ledger.aheadOf(node.policy().snapshot().version());
+    return ledger.aheadOf(store.snapshot().version());
   }
 
   @Override
@@ -371,7 +398,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
                   .file(kept.getId(), START)
                   .read()
                   .orElseThrow(() -> new BundleException("its file is lost")));
-      if (bundle.notNewer() != null && bundle.version() > node.policy().snapshot().version()) {
+      if (bundle.notNewer() != null && bundle.version() > store.snapshot().version()) {
         throw new BundleException(bundle.notNewer());
       }
       apply(bundle);
@@ -395,7 +422,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     }
     boolean shown =
         first.missing().stream().allMatch(item -> site.holds(item.model(), item.id(), false));
-    if (!shown && node.runtime().nanos() - first.endNanos() < 0) {
+    if (!shown && runtime.nanos() - first.endNanos() < 0) {
       return List.of();
     }
     waiting = null;
@@ -419,7 +446,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
       List<Item> missing =
           wanted.stream().filter(item -> !item.isRelease() && !held.contains(item)).toList();
       if (mayWait && !missing.isEmpty()) {
-        long end = node.runtime().nanos() + COPIES_LIMIT.toNanos();
+        long end = runtime.nanos() + COPIES_LIMIT.toNanos();
         waiting =
             new Waiting(
                 offer, bundle.start(), missing, end, offers().stream().map(Offer::id).toList());
@@ -451,7 +478,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
           "the node cannot take bundle %s from node %s: %s"
               .formatted(
                   offer.id(),
-                  node.enrolled().name(offer.peer()).orElse(offer.peer().shortName()),
+                  site.enrolled().name(offer.peer()).orElse(offer.peer().shortName()),
                   e.getMessage()),
           "remove the cause, or run `rhizome bundle import FILE` on the node's machine");
     }
@@ -459,7 +486,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
 
   private ByteString download(Offer offer) throws IOException {
     try {
-      return node.peers()
+      return peers
           .call(
               offer.peer(),
               BundlePeerServiceGrpc.getGetBundleMethod(),

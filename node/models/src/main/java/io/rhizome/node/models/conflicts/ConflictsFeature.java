@@ -6,8 +6,13 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.versions.VersionManifests;
 import io.rhizome.store.Digest;
 import java.time.Duration;
@@ -32,16 +37,22 @@ public final class ConflictsFeature implements Feature {
   /** The rounds between two attempts to replace a copy. */
   private static final int RETRY_ROUNDS = 15;
 
-  private final ConflictsContext node;
+  private final Models models;
+  private final Membership membership;
   private final RoundDriver thread;
   private volatile List<Problem> problems = List.of();
 
-  public ConflictsFeature(ConflictsContext node) {
-    this.node = node;
-    thread = node.shutdown().add(node.runtime().rounds("conflicts", new ConflictRounds()));
-    node.models()
-        .setAbsentCopies(
-            () -> node.members().absent().stream().flatMap(member -> member.models().stream()));
+  public ConflictsFeature(
+      Models models,
+      Membership membership,
+      KnownMembers members,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.models = models;
+    this.membership = membership;
+    thread = shutdown.add(runtime.rounds("conflicts", new ConflictRounds()));
+    models.setAbsentCopies(
+        () -> members.absent().stream().flatMap(member -> member.models().stream()));
   }
 
   @Override
@@ -116,8 +127,8 @@ public final class ConflictsFeature implements Feature {
     @Override
     public void runRound() {
       round++;
-      MembershipView members = node.membership().get();
-      List<Residency> own = node.models().resident();
+      MembershipView members = membership.get();
+      List<Residency> own = models.resident();
       if (members.version() != membershipVersion || !own.equals(lastOwn)) {
         membershipVersion = members.version();
         lastOwn = own;
@@ -147,7 +158,7 @@ public final class ConflictsFeature implements Feature {
         return;
       }
       CompletableFuture<?> result =
-          node.models()
+          models
               .replaceOverruled(held.model(), held.version())
               .whenComplete(
                   (done, error) -> {

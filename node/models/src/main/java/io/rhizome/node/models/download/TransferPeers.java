@@ -20,12 +20,14 @@ import java.util.stream.Stream;
 /** Combines membership and policy into what transfers know of peers. Thread-safe. */
 public final class TransferPeers {
   private final Supplier<MembershipView> membership;
+  private final FarMembers far;
   private volatile TransferRules rules = TransferRules.NONE;
-  private volatile FarMembers far = FarMembers.none();
+
   private volatile BiFunction<NodeId, String, List<NodeId>> relays = (peer, model) -> List.of();
 
-  public TransferPeers(Supplier<MembershipView> membership) {
+  public TransferPeers(Supplier<MembershipView> membership, FarMembers far) {
     this.membership = membership;
+    this.far = far;
   }
 
   /** Sets the source of the relays between this node and a peer, for the files of a model. */
@@ -35,10 +37,6 @@ public final class TransferPeers {
 
   public void setRules(TransferRules rules) {
     this.rules = rules;
-  }
-
-  public void setFarMembers(FarMembers members) {
-    far = members;
   }
 
   public FarMembers far() {

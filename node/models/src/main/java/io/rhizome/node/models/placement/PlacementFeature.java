@@ -2,31 +2,51 @@
 package io.rhizome.node.models.placement;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.MissingModels;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.NamedModels;
-import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /** Loads and unloads models on this node, as the Placement documents of policy ask. */
 public final class PlacementFeature implements Feature {
   private static final Duration REPEAT_PERIOD = Duration.ofSeconds(2);
 
-  private final PlacementContext node;
+  private final ThisNode self;
+  private final Models models;
+  private final PolicyEnrolledMembers enrolled;
+  private final EventSink events;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
+  private final Executor blocking;
   private final LivePlacementPolicy rules;
   private final LocalReplicas replicas;
   private final PlacementDriver driver;
@@ -40,79 +60,74 @@ public final class PlacementFeature implements Feature {
 
   private volatile Runnable onRulesChange = () -> {};
 
-  public PlacementFeature(PlacementContext node, SitesFeature sites) throws IOException {
-    this.node = node;
-    PlacementFacts facts =
-        new PlacementFacts(
-            node.membership(),
-            node.policy(),
-            node.routing(),
-            node.models(),
-            node.executor(),
-            sites.accounts(),
-            sites.inventory(),
-            node.links(),
-            node.workers());
-    rules =
-        new LivePlacementPolicy(
-            node.policy(), node.routing(), facts, model -> versions.apply(model));
-    rules.followNames(node.names()::versions);
-    CopyMarks marks = new CopyMarks(node.state(), node.runtime()::nanos);
-    PlacementPeers peers = new PlacementPeers(node.peers(), node.runtime()::nanos);
-    Function<String, Holders> holders = node.requests()::holders;
-    missed = new MissedWithdrawals(node.state(), node.members()::all);
-    withdrawal =
-        new CopyWithdrawal(
-            node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
-    counts = new CopyCounts(rules, node.membership(), node.members().far(), holders);
-    pushWarnings = new PushWarnings(rules, node.membership(), holders);
-    replicas =
-        new LocalReplicas(
-            node.models(),
-            node.requests(),
-            facts,
-            rules,
-            marks,
-            node.state(),
-            node.runtime()::nanos);
+  public PlacementFeature(
+      ThisNode self,
+      PlacementFacts facts,
+      Models models,
+      ModelNames names,
+      MissingModels missing,
+      LocalRequests requests,
+      StateDirectory state,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls calls,
+      PolicyStore policy,
+      PolicyRouting routing,
+      EventSink events,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking)
+      throws IOException {
+    this.self = self;
+    this.models = models;
+    this.enrolled = enrolled;
+    this.events = events;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
+    this.blocking = blocking;
+
+    rules = new LivePlacementPolicy(policy, routing, facts, model -> versions.apply(model));
+    rules.followNames(names::versions);
+    CopyMarks marks = new CopyMarks(state, runtime::nanos);
+    PlacementPeers peers = new PlacementPeers(calls, runtime::nanos);
+    Function<String, Holders> holders = requests::holders;
+    missed = new MissedWithdrawals(state, members::all);
+    withdrawal = new CopyWithdrawal(models, rules, marks, missed, membership, peers, blocking);
+    counts = new CopyCounts(rules, membership, members.far(), holders);
+    pushWarnings = new PushWarnings(rules, membership, holders);
+    replicas = new LocalReplicas(models, requests, facts, rules, marks, state, runtime::nanos);
     driver =
-        node.shutdown()
-            .add(
-                new PlacementDriver(
-                    facts, rules, replicas, peers, counts, node.events(), node.runtime()));
-    node.membership().onChange(view -> driver.onMembershipChange());
+        shutdown.add(new PlacementDriver(facts, rules, replicas, peers, counts, events, runtime));
+    membership.onChange(view -> driver.onMembershipChange());
     jobCopies = new JobCopies(facts, rules, driver, replicas.meter);
     service =
         new PlacementService(
-            new PlacementControl(driver, rules, replicas, facts, node.advertisement()),
-            new NamedModels(node.models(), node.names(), node.manifests().missing()));
-    node.models().setLoadRules(rules::loadRules);
-    node.models().setByHand(withdrawal.byHand(node.members().far()::findAll));
-    OldVersions old =
-        new OldVersions(node.models(), rules, node.policy(), node.membership(), holders);
-    node.models().room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
+            new PlacementControl(driver, rules, replicas, facts, advertisement),
+            new NamedModels(models, names, missing));
+    models.setLoadRules(rules::loadRules);
+    models.setByHand(withdrawal.byHand(members.far()::findAll));
+    OldVersions old = new OldVersions(models, rules, policy, membership, holders);
+    models.room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
     rules.watch(
         () -> {
-          node.requests().setFailover(rules);
+          requests.setFailover(rules);
           onRulesChange.run();
           driver.onPolicyChange();
         });
-    node.enrolled().onChange(now -> rules.onLimits(now.limitsRequests()));
-    rules.onLimits(node.enrolled().current().limitsRequests());
+    enrolled.onChange(now -> rules.onLimits(now.limitsRequests()));
+    rules.onLimits(enrolled.current().limitsRequests());
   }
 
   private void recordDeletion(Manifest deleted) {
-    Map<String, String> labels = node.advertisement().labels();
-    node.events()
-        .record(
-            "model-deleted",
-            deleted.name(),
-            labels.getOrDefault("site", ""),
-            "The old version %d of %s was deleted from %s."
-                .formatted(
-                    deleted.version(),
-                    deleted.name(),
-                    labels.getOrDefault("name", node.id().shortName())));
+
+    events.record(
+        "model-deleted",
+        deleted.name(),
+        self.site(),
+        "The old version %d of %s was deleted from %s."
+            .formatted(deleted.version(), deleted.name(), self.name()));
   }
 
   public JobCopies jobCopies() {
@@ -138,7 +153,7 @@ public final class PlacementFeature implements Feature {
     List<Problem> problems = new ArrayList<>(counts.problems());
     missed.limitProblem().ifPresent(problems::add);
     rules.ruleProblem().ifPresent(problems::add);
-    node.models().room().problem().ifPresent(problems::add);
+    models.room().problem().ifPresent(problems::add);
     return problems;
   }
 
@@ -169,13 +184,12 @@ public final class PlacementFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal, node.enrolled())));
+    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal, enrolled)));
   }
 
   @Override
   public List<PublicService> publicServices() {
-    return List.of(
-        PublicService.of(service, PlacementService.PERMISSIONS).blockingOn(node.blocking()));
+    return List.of(PublicService.of(service, PlacementService.PERMISSIONS).blockingOn(blocking));
   }
 
   @Override
@@ -186,7 +200,7 @@ public final class PlacementFeature implements Feature {
   @Override
   public void start() {
     driver.start();
-    node.every(REPEAT_PERIOD, withdrawal::repeatMissed);
+    shutdown.add(runtime.every(REPEAT_PERIOD, withdrawal::repeatMissed));
   }
 
   @Override

@@ -2,46 +2,76 @@
 package io.rhizome.node.models.rollout;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.gossip.RareUpdates;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.DutyRanks;
+import io.rhizome.node.mesh.transport.LinkProfiles;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.placement.PlacementFeature;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.enrollment.Enrollments;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.fleet.FleetNode;
 import io.rhizome.scheduler.rollout.RolloutView;
+import io.rhizome.store.state.StateDirectory;
 import java.util.List;
 
 /** Moves a model from one version to the next, as the Rollout documents of policy ask. */
 public final class RolloutFeature implements Feature {
-  private final RolloutContext node;
+  private final ModelNames names;
+  private final KnownMembers members;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore policy;
   private final RolloutDriver driver;
 
-  public RolloutFeature(RolloutContext node, PlacementFeature placement) {
-    this.node = node;
-    DutyRanks duties = new DutyRanks(node.links(), node.membership());
+  public RolloutFeature(
+      PlacementFeature placement,
+      Models models,
+      ModelNames names,
+      StateDirectory state,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      LinkProfiles links,
+      PolicyStore policy,
+      EventSink events,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.names = names;
+    this.members = members;
+    this.enrolled = enrolled;
+    this.policy = policy;
+    DutyRanks duties = new DutyRanks(links, membership);
     driver =
-        node.shutdown()
-            .add(
-                new RolloutDriver(
-                    node.state(),
-                    new RolloutDriver.Dependencies(
-                        node.membership(),
-                        () -> countNodes(node.enrolled().current()),
-                        id -> duties.of(id) != DutyRanks.WELL_CONNECTED,
-                        () -> node.policy().image().records(),
-                        node.models(),
-                        placement::obstacleToLoad,
-                        node.names(),
-                        node.peers(),
-                        new RareUpdates(node.links(), node.runtime()::nanos),
-                        node.events(),
-                        node.runtime())));
+        shutdown.add(
+            new RolloutDriver(
+                state,
+                new RolloutDriver.Dependencies(
+                    membership,
+                    () -> countNodes(enrolled.current()),
+                    id -> duties.of(id) != DutyRanks.WELL_CONNECTED,
+                    () -> policy.image().records(),
+                    models,
+                    placement::obstacleToLoad,
+                    names,
+                    peers,
+                    new RareUpdates(links, runtime::nanos),
+                    events,
+                    runtime)));
     placement.followVersions(driver::versions);
-    driver.watch(node.policy());
+    driver.watch(policy);
   }
 
   private static int countNodes(Enrollments known) {
@@ -63,11 +93,11 @@ public final class RolloutFeature implements Feature {
   public void addRoutes(AdminRoutes routes) {
     new RolloutEndpoints(
             routes,
-            () -> node.enrolled().current().mesh().orElse(""),
+            () -> enrolled.current().mesh().orElse(""),
             driver::status,
-            node.policy()::snapshot,
-            () -> FleetNode.all(node.members()),
-            node.names())
+            policy::snapshot,
+            () -> FleetNode.all(members),
+            names)
         .add();
   }
 

@@ -2,12 +2,17 @@
 package io.rhizome.node.models.transfer;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.node.policy.access.Access;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.policy.sites.SiteAccounts;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -29,18 +34,25 @@ public final class ModelsFeature implements Feature {
   private final Timers timers;
   private final OutdatedConversions conversions;
 
-  public ModelsFeature(ModelsContext node, SitesFeature sites) {
-    models = node.models();
-    nanoClock = node.runtime()::nanos;
-    blocking = node.blocking();
-    timers = node.loops().timers();
+  public ModelsFeature(
+      NodeId self,
+      Models models,
+      PolicyEnrolledMembers enrolled,
+      PolicyRouting routing,
+      Access access,
+      SiteAccounts accounts,
+      EventLoops loops,
+      Executor blocking) {
+    this.models = models;
+    nanoClock = loops.runtime()::nanos;
+    this.blocking = blocking;
+    timers = loops.timers();
     conversions = new OutdatedConversions(models::verifiedFiles, blocking);
     models.onNoGpuRoom(new GpuWatch(models, timers)::reviewLater);
-    models.setRevocations(signer -> node.enrolled().current().revoked(signer).isPresent());
-    models.setRights(() -> node.enrolled().current().rights(node.id()));
+    models.setRevocations(signer -> enrolled.current().revoked(signer).isPresent());
+    models.setRights(() -> enrolled.current().rights(self));
     models.setTransferRules(
-        new PolicyTransferRules(
-            node.routing(), node.access()::isPolicyAwaited, sites.accounts()::linkTo));
+        new PolicyTransferRules(routing, access::isPolicyAwaited, accounts::linkTo));
   }
 
   @Override

@@ -2,10 +2,16 @@
 package io.rhizome.node.models.vectors;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.example.VectorProbe;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.models.AbsentHolders;
+import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.Decision;
+import io.rhizome.node.models.decisions.Decisions;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.support.BoundedWait;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.versions.VersionManifests;
@@ -19,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -32,18 +39,37 @@ final class Fingerprints {
 
   private static final Duration TRIAL_LIMIT = Duration.ofHours(1);
 
-  private final VectorsContext node;
+  private final Models models;
+  private final ManifestResolver manifests;
+  private final ModelNames names;
+  private final Decisions decisions;
+  private final Membership membership;
+  private final Executor executor;
+  private final LongSupplier nanoClock;
 
-  Fingerprints(VectorsContext node) {
-    this.node = node;
+  Fingerprints(
+      Models models,
+      ManifestResolver manifests,
+      ModelNames names,
+      Decisions decisions,
+      Membership membership,
+      Executor executor,
+      LongSupplier nanoClock) {
+    this.models = models;
+    this.manifests = manifests;
+    this.names = names;
+    this.decisions = decisions;
+    this.membership = membership;
+    this.executor = executor;
+    this.nanoClock = nanoClock;
   }
 
   /** Returns the copies of a model, also those on absent nodes. */
   List<Residency> copiesOf(String model) {
     return Stream.of(
-            node.models().resident().stream(),
-            node.membership().get().models(),
-            node.manifests().missing().absent().all().map(AbsentHolders.Holding::model))
+            models.resident().stream(),
+            membership.get().models(),
+            manifests.missing().absent().all().map(AbsentHolders.Holding::model))
         .flatMap(copies -> copies)
         .filter(held -> held.model().equals(model) && !EngineResidency.isEngineModel(held))
         .toList();
@@ -78,8 +104,7 @@ final class Fingerprints {
 
   Manifest manifestOf(String model, long version) throws ModelException {
     return await(
-        node.manifests()
-            .find(model, version == 0 ? node.names().described(model, 0).version() : version),
+        manifests.find(model, version == 0 ? names.described(model, 0).version() : version),
         MANIFEST_LIMIT,
         model + ":" + version);
   }
@@ -93,9 +118,7 @@ final class Fingerprints {
     }
     return VectorProbe.embeds(manifest)
         ? awaitTrial(
-            node.models().trials().tryVersion(model, version, this::probeAndRecord),
-            manifest,
-            label)
+            models.trials().tryVersion(model, version, this::probeAndRecord), manifest, label)
         : Vectors.none(label);
   }
 
@@ -109,7 +132,7 @@ final class Fingerprints {
         .orElseGet(
             () ->
                 awaitTrial(
-                    node.models().trials().tryFiles(model, this::probeAndRecord),
+                    models.trials().tryFiles(model, this::probeAndRecord),
                     model.manifest(),
                     label(model)));
   }
@@ -137,8 +160,7 @@ final class Fingerprints {
   Vectors probe(SignedManifest loaded) throws ModelException {
     try {
       return Vectors.of(
-          label(loaded),
-          VectorProbe.take(node.executor(), loaded.id(), loaded.manifest(), node.runtime()::nanos));
+          label(loaded), VectorProbe.take(executor, loaded.id(), loaded.manifest(), nanoClock));
     } catch (IOException e) {
       return new Vectors(
           label(loaded), null, loaded.manifest(), label(loaded) + ": " + e.getMessage());
@@ -157,15 +179,14 @@ final class Fingerprints {
   void record(SignedManifest model, Vectors vectors) {
     String name = model.manifest().name();
     if (vectors.fingerprint() != null && recorded(name, model.id()).isEmpty()) {
-      node.decisions()
+      decisions
           .register()
           .decide(Decision.Kind.VECTORS, key(name, model.id()), vectors.fingerprint().toText());
     }
   }
 
   private Optional<VectorFingerprint> recorded(String model, Digest id) {
-    return Optional.ofNullable(
-            node.decisions().register().get(Decision.Kind.VECTORS, key(model, id)))
+    return Optional.ofNullable(decisions.register().get(Decision.Kind.VECTORS, key(model, id)))
         .flatMap(entry -> VectorFingerprint.parse(entry.value()));
   }
 

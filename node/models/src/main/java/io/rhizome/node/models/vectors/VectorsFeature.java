@@ -4,17 +4,27 @@ package io.rhizome.node.models.vectors;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.executor.example.VectorProbe;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelTrials;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.models.decisions.Decisions;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.store.ReadyModel;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -46,15 +56,38 @@ public final class VectorsFeature implements Feature {
 
   private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(10);
 
-  private final VectorsContext node;
+  private final Models models;
+  private final ManifestResolver manifests;
+  private final ModelNames names;
+  private final Decisions decisions;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore policy;
+  private final NodeRuntime runtime;
   private final Fingerprints fingerprints;
   private final Executor threads;
 
-  public VectorsFeature(VectorsContext node) {
-    this.node = node;
-    fingerprints = new Fingerprints(node);
+  public VectorsFeature(
+      Models models,
+      ManifestResolver manifests,
+      ModelNames names,
+      Decisions decisions,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore policy,
+      LocalExecutor executor,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.models = models;
+    this.manifests = manifests;
+    this.names = names;
+    this.decisions = decisions;
+    this.enrolled = enrolled;
+    this.policy = policy;
+    this.runtime = runtime;
+    fingerprints =
+        new Fingerprints(models, manifests, names, decisions, membership, executor, runtime::nanos);
     // A comparison may wait for a download, which the shared pool cannot spare a thread for.
-    threads = node.runtime().blockingPool(node.shutdown(), "rhizome-vectors");
+    threads = runtime.blockingPool(shutdown, "rhizome-vectors");
   }
 
   /**
@@ -65,18 +98,18 @@ public final class VectorsFeature implements Feature {
   public CompletableFuture<ReadyModel> importModel(
       SignedManifest pushed, List<BlobWriter> staged, boolean replace) {
     if (!VectorProbe.embeds(pushed.manifest())) {
-      return node.models().importModel(pushed, staged);
+      return models.importModel(pushed, staged);
     }
     String name = pushed.manifest().name();
     long version = pushed.manifest().version();
     return CompletableFuture.supplyAsync(() -> planPush(pushed, replace), threads)
-        .thenCompose(check -> node.models().importModel(pushed, staged, check))
+        .thenCompose(check -> models.importModel(pushed, staged, check))
         .thenCompose(
             ready -> {
               if (replace) {
-                node.names().versions().switchAtOnce(name, version);
+                names.versions().switchAtOnce(name, version);
               }
-              return node.decisions().saved().thenApply(saved -> ready);
+              return decisions.saved().thenApply(saved -> ready);
             });
   }
 
@@ -128,7 +161,7 @@ public final class VectorsFeature implements Feature {
 
   private List<VersionChoice> storedChoices() {
     return VersionChoice.KINDS.stream()
-        .flatMap(kind -> node.policy().snapshot().list(kind).values().stream())
+        .flatMap(kind -> policy.snapshot().list(kind).values().stream())
         .map(document -> VersionChoice.of(document.key(), document.body()))
         .toList();
   }
@@ -213,7 +246,7 @@ public final class VectorsFeature implements Feature {
               }
             },
             threads);
-    return node.runtime()
+    return runtime
         .orTimeout(checked, CHECK_LIMIT)
         .exceptionallyCompose(
             failure ->
@@ -233,8 +266,8 @@ public final class VectorsFeature implements Feature {
     Proof proof = proposal.proof();
     try {
       NodeId signer = NodeId.parse(proof.subject());
-      return node.enrolled().current().isOperator(signer)
-          && node.enrolled()
+      return enrolled.current().isOperator(signer)
+          && enrolled
               .current()
               .verify(signer, proposal.signedBytes().toArray(), proof.signature().toArray());
     } catch (IllegalArgumentException noKey) {
@@ -269,7 +302,7 @@ public final class VectorsFeature implements Feature {
         rules.checkMove(manifest.name(), manifest.name(), manifest.version());
       }
     }
-    PolicySnapshot own = node.policy().snapshot();
+    PolicySnapshot own = policy.snapshot();
     List<Change> changes = new ArrayList<>();
     for (String kind : VersionChoice.KINDS) {
       for (Resource document : next.list(kind).values()) {
@@ -298,10 +331,10 @@ public final class VectorsFeature implements Feature {
     for (SignedManifest model : switching) {
       Manifest manifest = model.manifest();
       if (VectorProbe.embeds(manifest)) {
-        node.names().versions().switchForward(manifest.name(), manifest.version());
+        names.versions().switchForward(manifest.name(), manifest.version());
       }
     }
-    node.decisions().saved().join();
+    decisions.saved().join();
   }
 
   private void checkDocuments(VectorRules rules, List<Change> changes, boolean replace)
@@ -314,7 +347,7 @@ public final class VectorsFeature implements Feature {
       if (change.body() != null) {
         rules.check(VersionChoice.of(change.key(), change.body()), replace);
       } else if (!replace && !keepsDocument(change, changes)) {
-        long decided = node.names().versions().decided(name);
+        long decided = names.versions().decided(name);
         if (decided != 0) {
           rules.checkMove(name, name, decided);
         }
@@ -345,9 +378,9 @@ public final class VectorsFeature implements Feature {
     /** A name that no holder serves, as after an unload, keeps the vectors of its newest copy. */
     @Override
     public Optional<Target> current(String name) {
-      Target now = node.names().current(name, 0);
+      Target now = names.current(name, 0);
       List<Long> versions = versionsOf(now.model());
-      long version = node.names().described(name, 0).version();
+      long version = names.described(name, 0).version();
       return (versions.contains(version)
               ? Optional.of(version)
               : versions.stream().max(Long::compare))
@@ -358,7 +391,7 @@ public final class VectorsFeature implements Feature {
       try {
         Fingerprints.await(
             CompletableFuture.allOf(
-                node.decisions().heard(), node.manifests().missing().far().findModel(model, 0)),
+                decisions.heard(), manifests.missing().far().findModel(model, 0)),
             LOOKUP_LIMIT,
             model);
       } catch (ModelException e) {

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.Fakes;
 import io.rhizome.node.models.ModelExports;
 import io.rhizome.node.models.Models;
@@ -344,6 +345,13 @@ class ModelFetcherTest {
         StateDirectory.open(directory),
         config,
         new ModelPorts(
-            engine, from, Fakes::trusted, membership::view, held -> {}, () -> false, runtime));
+            engine,
+            from,
+            Fakes::trusted,
+            membership::view,
+            FarMembers.none(),
+            held -> {},
+            () -> false,
+            runtime));
   }
 }

@@ -8,10 +8,16 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
 import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
@@ -24,7 +30,9 @@ import io.rhizome.node.observability.diagnosis.DiagnosisFeature;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,9 +50,12 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   /** An owner that stays silent for this long counts as one that has delivered nothing. */
   private static final Duration PEER_LIMIT = Duration.ofSeconds(6);
 
-  private final AlertsContext node;
+  private final ThisNode self;
+  private final PolicyStore store;
+  private final PeerCalls peers;
+  private final NodeRuntime runtime;
   private final MeshReports reports;
-  private final String nodeName;
+
   private final ReceiverClient client;
   private final AlertRounds rounds;
   private final RoundDriver driver;
@@ -53,29 +64,45 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   private volatile List<Problem> failingReceivers = List.of();
   private boolean hasPolicy;
 
-  public AlertsFeature(AlertsContext node, DiagnosisFeature diagnosis, MeshReports reports) {
-    this.node = node;
+  public AlertsFeature(
+      ThisNode self,
+      DiagnosisFeature diagnosis,
+      MeshReports reports,
+      StateDirectory state,
+      PolicyStore store,
+      PeerCalls peers,
+      OutboundHttp outbound,
+      NodeSecrets secrets,
+      EventSink events,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.self = self;
+    this.store = store;
+    this.peers = peers;
+    this.runtime = runtime;
     this.reports = reports;
-    nodeName = diagnosis.nodeName();
-    client = new ReceiverClient(node.secrets(), nodeName, node.outbound(), node.runtime().wall());
-    Executor senders = node.runtime().blockingPool(node.shutdown(), "rhizome-alert-sender");
+
+    client = new ReceiverClient(secrets, self.name(), outbound, runtime.wall());
+    Executor senders = runtime.blockingPool(shutdown, "rhizome-alert-sender");
     rounds =
         new AlertRounds(
-            node.id(),
-            node.state().in("alerts"),
+            self.id(),
+            state.in("alerts"),
             new AlertRounds.Ports(
                 () -> policy,
                 diagnosis::sampleProblems,
                 reports,
-                node.events(),
+                events,
                 this::ask,
                 client,
                 senders,
-                node.runtime()::wallMillis));
-    driver = node.shutdown().add(node.runtime().rounds("alerts", this));
+                runtime::wallMillis));
+    driver = shutdown.add(runtime.rounds("alerts", this));
     ReceiverProbe probe =
         new ReceiverProbe(
-            client, (name, notice) -> driver.execute(() -> rounds.queue(name, notice)), nodeName);
+            client,
+            (name, notice) -> driver.execute(() -> rounds.queue(name, notice)),
+            self.name());
     service =
         new AlertService(
             () ->
@@ -83,10 +110,10 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                     policy,
                     reports.owners(),
                     owner -> ask(owner, GetAlertStateRequest.getDefaultInstance()),
-                    node.runtime().wallMillis()),
+                    runtime.wallMillis()),
             name ->
                 CompletableFuture.supplyAsync(
-                    () -> probe.send(policy, name, node.runtime().wallMillis()), senders));
+                    () -> probe.send(policy, name, runtime.wallMillis()), senders));
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */
@@ -95,28 +122,26 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   }
 
   private CompletableFuture<AlertState> ask(NodeId owner, GetAlertStateRequest request) {
-    if (owner.equals(node.id())) {
+    if (owner.equals(self.id())) {
       return CompletableFuture.completedFuture(rounds.state(request));
     }
     CompletableFuture<AlertState> answer =
-        node.peers()
-            .call(
-                owner,
-                AlertPeerServiceGrpc.getGetAlertStateMethod(),
-                request,
-                PeerCalls.within(PEER_LIMIT));
-    return node.runtime().orTimeout(answer, PEER_LIMIT);
+        peers.call(
+            owner,
+            AlertPeerServiceGrpc.getGetAlertStateMethod(),
+            request,
+            PeerCalls.within(PEER_LIMIT));
+    return runtime.orTimeout(answer, PEER_LIMIT);
   }
 
   @Override
   public void start() {
-    var unused =
-        PolicyWatcher.ofKinds(node.policy(), AlertPolicy::dependsOn, changed -> readPolicy());
+    var unused = PolicyWatcher.ofKinds(store, AlertPolicy::dependsOn, changed -> readPolicy());
     readPolicy();
   }
 
   private synchronized void readPolicy() {
-    policy = AlertPolicy.of(node.policy().snapshot());
+    policy = AlertPolicy.of(store.snapshot());
     driver.wake();
   }
 
@@ -134,7 +159,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   public void runRound() {
     if (!hasPolicy) {
       // Without its rules, a round would resolve the alerts that fired before a restart.
-      if (node.policy().snapshot().version() == 0) {
+      if (store.snapshot().version() == 0) {
         return;
       }
       readPolicy();
@@ -151,11 +176,11 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                   failing.add(
                       ProblemKind.RECEIVER_FAILING.of(
                           receiver.name(),
-                          node.traffic().site(),
+                          self.site(),
                           "%s cannot send alerts to receiver %s: %s"
-                              .formatted(nodeName, receiver.name(), reason),
+                              .formatted(self.name(), receiver.name(), reason),
                           "try it with `rhizome alert test %s --on %s`"
-                              .formatted(receiver.name(), nodeName))));
+                              .formatted(receiver.name(), self.name()))));
     }
     failingReceivers = List.copyOf(failing);
   }
@@ -165,8 +190,8 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
     ReportOwners owners = reports.owners();
     try {
       if (receiver.regions().isEmpty()
-          || receiver.regions().contains(owners.regionOf(node.traffic().site()))
-          || new AlertOwners(owners).ownsMesh(node.id())) {
+          || receiver.regions().contains(owners.regionOf(self.site()))
+          || new AlertOwners(owners).ownsMesh(self.id())) {
         client.checkSecrets(receiver);
       }
       return Optional.empty();

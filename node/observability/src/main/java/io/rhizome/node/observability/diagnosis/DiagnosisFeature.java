@@ -6,13 +6,19 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.mesh.cluster.CloneWatch;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.observability.overview.OverviewFeature;
 import io.rhizome.node.observability.reports.MeshReports;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.Report;
@@ -22,37 +28,55 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Tells operators what is wrong in the mesh, and checks disk, policy and the presence of sites. */
 public final class DiagnosisFeature implements Feature {
 
   private final long startedNanos;
   private final ProblemTimer timer = new ProblemTimer();
-  private final DiagnosisContext node;
+  private final ThisNode self;
+  private final Supplier<List<Problem>> ownProblems;
+  private final StateDirectory state;
+  private final Membership membership;
+  private final LinkProfiles links;
+  private final PolicyStore policy;
+  private final NodeRuntime runtime;
+  private final Executor blocking;
   private final SitesFeature sites;
   private final MeshReports reports;
   private final ProblemReports reported;
   private final MeshLimits limits = new MeshLimits();
   private final ProblemService service = new ProblemService(this::listMesh);
 
-  public DiagnosisFeature(DiagnosisContext node, SitesFeature sites, OverviewFeature overview) {
-    this.node = node;
+  public DiagnosisFeature(
+      ThisNode self,
+      Supplier<List<Problem>> ownProblems,
+      SitesFeature sites,
+      OverviewFeature overview,
+      StateDirectory state,
+      Membership membership,
+      LinkProfiles links,
+      PolicyStore policy,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.self = self;
+    this.ownProblems = ownProblems;
+    this.state = state;
+    this.membership = membership;
+    this.links = links;
+    this.policy = policy;
+    this.runtime = runtime;
+    this.blocking = blocking;
     this.sites = sites;
-    startedNanos = node.runtime().nanos();
+    startedNanos = runtime.nanos();
     reports = overview.reports();
     reported =
         new ProblemReports(
-            reports,
-            node.traffic().site(),
-            (from, to) -> node.links().prices().isPriced(from, to),
-            node.runtime());
+            reports, self.site(), (from, to) -> links.prices().isPriced(from, to), runtime);
     overview.addMeshMetrics(this::scrapeMesh);
     reports.contribute(this::addToReport);
-  }
-
-  /** The name under which this node reports. */
-  public String nodeName() {
-    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
   }
 
   private SitePresence presence() {
@@ -60,7 +84,7 @@ public final class DiagnosisFeature implements Feature {
   }
 
   private List<Problem> seenHere(SitePresence presence) {
-    return ReportedProblems.merge(node.problems().get(), List.of(), presence);
+    return ReportedProblems.merge(ownProblems.get(), List.of(), presence);
   }
 
   /**
@@ -68,21 +92,21 @@ public final class DiagnosisFeature implements Feature {
    * Leaves out what only follows from a missing link. The times are as exact as calls are frequent.
    */
   public synchronized Map<Problem, Long> sampleProblems() {
-    return timer.sample(presence().causes(node.problems().get()), node.runtime().nanos());
+    return timer.sample(presence().causes(ownProblems.get()), runtime.nanos());
   }
 
   private synchronized void addToReport(Report.Builder report) {
     var unused = sampleProblems();
-    timer.addToReport(report, node.runtime().nanos());
+    timer.addToReport(report, runtime.nanos());
   }
 
   private List<Problem> inMesh(ReportAnswer answer) {
     List<Problem> ofOthers =
-        ReportedProblems.newest(answer, nodeName()).stream()
+        ReportedProblems.newest(answer, self.name()).stream()
             .map(Observation::problem)
-            .filter(problem -> !ReportedProblems.isSettled(problem, node.policy().snapshot()))
+            .filter(problem -> !ReportedProblems.isSettled(problem, policy.snapshot()))
             .toList();
-    return ReportedProblems.merge(node.problems().get(), ofOthers, presence());
+    return ReportedProblems.merge(ownProblems.get(), ofOthers, presence());
   }
 
   private CompletableFuture<String> scrapeMesh() {
@@ -90,11 +114,11 @@ public final class DiagnosisFeature implements Feature {
         .summary()
         .thenApplyAsync(
             answer -> new ProblemMetrics(() -> inMesh(answer), reports.owners()::regionOf).text(),
-            node.blocking());
+            blocking);
   }
 
   private CompletableFuture<ListProblemsResponse> listMesh(String onlySite) {
-    return reported.newest(onlySite).thenApplyAsync(this::listWith, node.blocking());
+    return reported.newest(onlySite).thenApplyAsync(this::listWith, blocking);
   }
 
   private ListProblemsResponse listWith(ReportAnswer answer) {
@@ -124,26 +148,21 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
-    problems.addAll(CloneWatch.problems(node.membership().get()));
-    problems.addAll(OutdatedNodes.problems(node.membership().outdated()));
-    problems.addAll(OutdatedNodes.problems(node.membership().leftBehind()));
-    problems.addAll(limits.problems(node.policy().image()));
+    problems.addAll(CloneWatch.problems(membership.get()));
+    problems.addAll(OutdatedNodes.problems(membership.outdated()));
+    problems.addAll(OutdatedNodes.problems(membership.leftBehind()));
+    problems.addAll(limits.problems(policy.image()));
     NodeInventory machine = sites.inventory().get();
-    NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())
+    NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), state.failure())
         .ifPresent(problems::add);
-    node.state()
+    state
         .lostFiles()
-        .forEach(
-            lost -> problems.add(NodeChecks.lostFile(lost, nodeName(), node.traffic().site())));
-    NodeChecks.policy(node.policy().status(), node.runtime().nanos() - startedNanos)
-        .ifPresent(problems::add);
-    node.links()
+        .forEach(lost -> problems.add(NodeChecks.lostFile(lost, self.name(), self.site())));
+    NodeChecks.policy(policy.status(), runtime.nanos() - startedNanos).ifPresent(problems::add);
+    links
         .tunnels()
         .failure()
-        .flatMap(
-            why ->
-                NodeChecks.proxy(
-                    why, node.policy().status(), node.runtime().nanos() - startedNanos))
+        .flatMap(why -> NodeChecks.proxy(why, policy.status(), runtime.nanos() - startedNanos))
         .ifPresent(problems::add);
     return problems;
   }

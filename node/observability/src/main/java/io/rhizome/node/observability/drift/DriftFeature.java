@@ -8,12 +8,21 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.drift.DriftDetector;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.serving.ingress.Ingress;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.DriftStatus;
 import io.rhizome.v1.DriftSubject;
 import io.rhizome.v1.Report;
@@ -41,15 +50,33 @@ public final class DriftFeature implements Feature {
   private final String site;
   private final UnwatchedSamples unwatched = new UnwatchedSamples();
 
-  public DriftFeature(DriftContext node, MeshReports reports) throws IOException {
-    runtime = node.runtime();
+  public DriftFeature(
+      ThisNode self,
+      boolean takesSamples,
+      MeshReports reports,
+      StateDirectory state,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      PeerCalls samplePeers,
+      PolicyRouting routing,
+      ModelNames names,
+      Ingress ingress,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown)
+      throws IOException {
+    this.runtime = runtime;
     this.reports = reports;
-    site = node.traffic().site();
-    keeper = node.shutdown().add(new DriftKeeper(node, reports));
-    sampler = new DriftSampler(node, keeper.thread);
-    service = new DriftService(node, reports, keeper);
-    if (node.config().telemetry().drift()) {
-      node.ingress().sampleWith(sampler);
+    site = self.site();
+    keeper =
+        shutdown.add(
+            new DriftKeeper(self, reports, state, enrolled, samplePeers, routing, runtime));
+    sampler = new DriftSampler(names, routing, runtime, keeper.thread);
+    service =
+        new DriftService(
+            self.id(), reports, keeper, membership, peers, samplePeers, routing, ingress, runtime);
+    if (takesSamples) {
+      ingress.sampleWith(sampler);
     }
     reports.contribute(this::addToReport);
     reports.watchNodes(keeper::onReports);

@@ -7,12 +7,17 @@ import io.rhizome.mesh.v1.DatedReferenceChange;
 import io.rhizome.mesh.v1.DetectorState;
 import io.rhizome.mesh.v1.DetectorStates;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.observability.reports.drift.SiteDrift;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.DriftAnswer;
 import io.rhizome.v1.DriftQuery;
 import io.rhizome.v1.DriftStatus;
@@ -46,7 +51,11 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
 
   final RoundDriver thread;
   private final Semaphore waitingMinutes = new Semaphore(MAX_WAITING_MINUTES);
-  private final DriftContext node;
+  private final ThisNode self;
+
+  private final PeerCalls samplePeers;
+  private final PolicyRouting routing;
+  private final NodeRuntime runtime;
   private final MeshReports reports;
   private final String site;
   private final DriftRights rights;
@@ -55,14 +64,26 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   private final Set<DriftSubject> unsaved = new LinkedHashSet<>();
   private volatile List<DriftStatus> statuses = List.of();
 
-  DriftKeeper(DriftContext node, MeshReports reports) throws IOException {
-    this.node = node;
+  DriftKeeper(
+      ThisNode self,
+      MeshReports reports,
+      StateDirectory state,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls samplePeers,
+      PolicyRouting routing,
+      NodeRuntime runtime)
+      throws IOException {
+    this.self = self;
+
+    this.samplePeers = samplePeers;
+    this.routing = routing;
+    this.runtime = runtime;
     this.reports = reports;
-    thread = node.runtime().rounds("drift", this);
-    site = node.traffic().site();
-    rights = new DriftRights(node.id(), node.enrolled());
+    thread = runtime.rounds("drift", this);
+    site = self.site();
+    rights = new DriftRights(self.id(), enrolled);
     drift = new SiteDrift(site);
-    files = new DetectorFiles(node.state().in("drift"));
+    files = new DetectorFiles(state.in("drift"));
     files.readAll().forEach(this::adopt);
     var unused = drift.takeChanged();
   }
@@ -74,7 +95,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
       thread.execute(
           () -> {
             waitingMinutes.release();
-            drift.onReports(ofNodes, node.runtime().wallMillis());
+            drift.onReports(ofNodes, runtime.wallMillis());
             publish();
           });
     }
@@ -94,18 +115,18 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   public void runRound() {
     publish();
     ReportOwners owners = reports.owners();
-    if (owners.rankAtSite(node.id(), site) != ReportOwners.Rank.NONE) {
+    if (owners.rankAtSite(self.id(), site) != ReportOwners.Rank.NONE) {
       owners.siteOrder(site).stream()
           .limit(NODES_ASKED)
           .map(ReportingNode::id)
-          .filter(peer -> !peer.equals(node.id()))
+          .filter(peer -> !peer.equals(self.id()))
           .forEach(this::copyFrom);
     }
   }
 
   private void copyFrom(NodeId peer) {
     var unused =
-        node.peersForSamples()
+        samplePeers
             .call(
                 peer,
                 DriftPeerServiceGrpc.getCopyDetectorsMethod(),
@@ -127,7 +148,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private void adopt(DetectorState state) {
-    drift.adopt(state, node.runtime().wallMillis());
+    drift.adopt(state, runtime.wallMillis());
   }
 
   private void publish() {
@@ -139,7 +160,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private void save() throws IOException {
-    statuses = drift.statuses(node.runtime().wallMillis());
+    statuses = drift.statuses(runtime.wallMillis());
     unsaved.addAll(drift.takeChanged());
     for (DriftSubject subject : List.copyOf(unsaved)) {
       Optional<DetectorState> state = drift.state(subject);
@@ -162,7 +183,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
               boolean withheld =
                   !atSite
                       && (status.getWithheld()
-                          || node.routing().hasLocationRules(status.getSubject().getModel()));
+                          || routing.hasLocationRules(status.getSubject().getModel()));
               return (withheld ? status.toBuilder().clearFeatures() : status.toBuilder())
                   .setWithheld(withheld)
                   .build();
@@ -173,7 +194,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   /** The statuses that this node tells the mesh, which are none unless it is the first owner. */
   List<DriftStatus> announced() {
     return statuses.isEmpty()
-            || reports.owners().rankAtSite(node.id(), site) != ReportOwners.Rank.FIRST
+            || reports.owners().rankAtSite(self.id(), site) != ReportOwners.Rank.FIRST
         ? List.of()
         : statuses(false);
   }
@@ -212,9 +233,9 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
         () -> {
           ReferenceChange change = command.getChange();
           // Samples from before a command are ignored, so a future date would end the watch.
-          long timeMillis = Math.min(command.getTimeMillis(), node.runtime().wallMillis());
+          long timeMillis = Math.min(command.getTimeMillis(), runtime.wallMillis());
           List<DriftSubject> replaced =
-              drift.change(change, node.routing().hasLocationRules(change.getModel()), timeMillis);
+              drift.change(change, routing.hasLocationRules(change.getModel()), timeMillis);
           try {
             save();
           } catch (IOException e) {
@@ -233,7 +254,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     return thread.submit(
         () ->
             reports.maySeeSamples(caller)
-                ? drift.superseding(stamps, node.runtime().wallMillis())
+                ? drift.superseding(stamps, runtime.wallMillis())
                 : DetectorStates.getDefaultInstance());
   }
 

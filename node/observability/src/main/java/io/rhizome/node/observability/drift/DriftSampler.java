@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.observability.drift;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.executor.image.ImageTraits;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.observability.drift.features.EngineFeatures;
 import io.rhizome.node.observability.drift.features.TensorFeatures;
 import io.rhizome.node.observability.reports.drift.CameraFeatures;
 import io.rhizome.node.observability.reports.drift.FeatureSums;
 import io.rhizome.node.observability.reports.drift.SampleOutbox;
+import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
@@ -36,23 +39,27 @@ final class DriftSampler implements TrafficSampler {
   private final SampleBudget budget;
   private final Semaphore room = new Semaphore(MAX_WAITING_BYTES);
   private final SampleOutbox outbox = new SampleOutbox();
-  private final DriftContext node;
+  private final ModelNames names;
+  private final PolicyRouting routing;
+  private final NodeRuntime runtime;
   private final Executor thread;
 
   private interface Reading {
     void run() throws IOException, MalformedException;
   }
 
-  DriftSampler(DriftContext node, Executor thread) {
-    this.node = node;
+  DriftSampler(ModelNames names, PolicyRouting routing, NodeRuntime runtime, Executor thread) {
+    this.names = names;
+    this.routing = routing;
+    this.runtime = runtime;
     this.thread = thread;
-    budget = new SampleBudget(node.runtime().nanos());
+    budget = new SampleBudget(runtime.nanos());
   }
 
   @Override
   public boolean wants(String model, int bytes) {
     return bytes + OVERHEAD_BYTES <= room.availablePermits()
-        && budget.tryTake(model, node.runtime().nanos());
+        && budget.tryTake(model, runtime.nanos());
   }
 
   @Override
@@ -62,11 +69,9 @@ final class DriftSampler implements TrafficSampler {
         () -> {
           ModelInferResponse answer = RawMessages.inferResponse(response);
           long version = RequestHead.parseVersion(answer.getModelVersion());
-          new TensorFeatures(sumsOf(request, version, false), node.runtime().random())
-              .addInputs(message);
+          new TensorFeatures(sumsOf(request, version, false), runtime.random()).addInputs(message);
           if (response.length > 0) {
-            new TensorFeatures(sumsOf(request, version, true), node.runtime().random())
-                .addOutputs(answer);
+            new TensorFeatures(sumsOf(request, version, true), runtime.random()).addOutputs(answer);
           }
         });
   }
@@ -99,18 +104,16 @@ final class DriftSampler implements TrafficSampler {
   /** Counts the request for the version that answered, or else for the one that it was sent to. */
   private FeatureSums sumsOf(Request request, long answered, boolean output) {
     long version =
-        answered != 0
-            ? answered
-            : node.names().described(request.model(), request.version()).version();
+        answered != 0 ? answered : names.described(request.model(), request.version()).version();
     boolean restricted =
-        node.routing().rules(request).about(null).closedFor("").checkTransit(Place.UNKNOWN) != null;
+        routing.rules(request).about(null).closedFor("").checkTransit(Place.UNKNOWN) != null;
     DriftSubject subject =
         DriftSubject.newBuilder()
             .setModel(request.model())
             .setVersion(Math.max(1, version))
             .setOutput(output)
             .build();
-    return outbox.addRequest(subject, restricted, node.runtime().wallMillis());
+    return outbox.addRequest(subject, restricted, runtime.wallMillis());
   }
 
   private void offload(int bytes, Reading reading) {
@@ -130,7 +133,7 @@ final class DriftSampler implements TrafficSampler {
             log.debug("a sample for drift is unreadable: {}", e.getClass().getName());
           } finally {
             room.release(bytes + OVERHEAD_BYTES);
-            budget.chargeWork(cpuNanos() - began, node.runtime().nanos());
+            budget.chargeWork(cpuNanos() - began, runtime.nanos());
           }
         });
   }
@@ -138,7 +141,7 @@ final class DriftSampler implements TrafficSampler {
   /** The CPU time of this thread. A clock would also charge the time for which others ran. */
   private long cpuNanos() {
     long used = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    return used < 0 ? node.runtime().nanos() : used;
+    return used < 0 ? runtime.nanos() : used;
   }
 
   /** Returns the samples for a report. Waits for at most one sample that is being read. */

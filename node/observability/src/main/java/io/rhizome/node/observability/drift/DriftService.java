@@ -7,6 +7,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.DatedReferenceChange;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.feature.UnaryReplies;
@@ -15,6 +17,8 @@ import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.observability.reports.drift.DriftDetector;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ports.grpc.RelayedCommands;
 import io.rhizome.v1.DriftAnswer;
 import io.rhizome.v1.DriftQuery;
@@ -39,12 +43,33 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
           .allow(Permission.OBSERVE, DriftServiceGrpc.getListDriftMethod())
           .largeRequests(MAX_CHANGE_BYTES, DriftServiceGrpc.getSetReferenceMethod());
 
-  private final DriftContext node;
+  private final NodeId self;
+  private final Membership membership;
+  private final PeerCalls peers;
+  private final PeerCalls samplePeers;
+  private final PolicyRouting routing;
+  private final Ingress ingress;
+  private final NodeRuntime runtime;
   private final MeshReports reports;
   private final DriftKeeper keeper;
 
-  DriftService(DriftContext node, MeshReports reports, DriftKeeper keeper) {
-    this.node = node;
+  DriftService(
+      NodeId self,
+      MeshReports reports,
+      DriftKeeper keeper,
+      Membership membership,
+      PeerCalls peers,
+      PeerCalls samplePeers,
+      PolicyRouting routing,
+      Ingress ingress,
+      NodeRuntime runtime) {
+    this.self = self;
+    this.membership = membership;
+    this.peers = peers;
+    this.samplePeers = samplePeers;
+    this.routing = routing;
+    this.ingress = ingress;
+    this.runtime = runtime;
     this.reports = reports;
     this.keeper = keeper;
   }
@@ -60,7 +85,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
               .asRuntimeException());
       return;
     }
-    DriftQuery query = asked.toBuilder().setModel(node.ingress().ownName(asked.getModel())).build();
+    DriftQuery query = asked.toBuilder().setModel(ingress.ownName(asked.getModel())).build();
     UnaryReplies.send(
         askSites(
             query.hasSite() ? query.getSite() : null,
@@ -69,14 +94,13 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
   }
 
   private CompletableFuture<DriftAnswer> list(NodeId owner, DriftQuery query) {
-    return owner.equals(node.id())
+    return owner.equals(self)
         ? CompletableFuture.completedFuture(keeper.list(query, owner))
-        : node.peersForSamples()
-            .call(
-                owner,
-                DriftPeerServiceGrpc.getListSiteDriftMethod(),
-                query,
-                PeerCalls.within(DriftKeeper.CALL_TIMEOUT));
+        : samplePeers.call(
+            owner,
+            DriftPeerServiceGrpc.getListSiteDriftMethod(),
+            query,
+            PeerCalls.within(DriftKeeper.CALL_TIMEOUT));
   }
 
   @Override
@@ -95,8 +119,8 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
     }
     DatedReferenceChange command =
         DatedReferenceChange.newBuilder()
-            .setChange(change.toBuilder().setModel(node.ingress().ownName(change.getModel())))
-            .setTimeMillis(node.runtime().wallMillis())
+            .setChange(change.toBuilder().setModel(ingress.ownName(change.getModel())))
+            .setTimeMillis(runtime.wallMillis())
             .build();
     UnaryReplies.send(
         askSites(
@@ -123,7 +147,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
   /** Sends a command, unless the routes of a name keep its summaries from the owner. */
   private CompletableFuture<DriftAnswer> change(
       NodeId owner, DatedReferenceChange command, List<String> routedNames) {
-    Optional<Member> member = node.membership().get().member(owner);
+    Optional<Member> member = membership.get().member(owner);
     String denialReason =
         member.isPresent()
             ? denialReason(routedNames, member.get())
@@ -132,9 +156,9 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
       return CompletableFuture.failedFuture(
           Status.PERMISSION_DENIED.withDescription(denialReason).asRuntimeException());
     }
-    return owner.equals(node.id())
+    return owner.equals(self)
         ? keeper.change(command)
-        : node.peers()
+        : peers
             .restrictRelays(peer -> relay -> denialReason(routedNames, relay))
             .call(
                 owner,
@@ -145,7 +169,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
 
   private @Nullable String denialReason(List<String> routedNames, Member member) {
     for (String name : routedNames) {
-      String denialReason = node.routing().checkRelay(name, member);
+      String denialReason = routing.checkRelay(name, member);
       if (denialReason != null) {
         return denialReason;
       }

@@ -5,27 +5,38 @@ import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.node.base.events.PendingEvents;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
-import io.rhizome.node.policy.sites.SitesFeature;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.sites.SiteAccounts;
+import io.rhizome.store.state.StateDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Rolls up this node's reports and events with those of its peers, and answers for the mesh. */
 public final class OverviewFeature implements Feature {
-  private final OverviewContext node;
+  private final StateDirectory state;
+  private final PolicyStore policy;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
+  private final Executor blocking;
   private final PendingEvents events;
   private final Path directory;
   private final ReportingNode self;
@@ -37,45 +48,50 @@ public final class OverviewFeature implements Feature {
   private final MeshOverview overview;
   private Supplier<CompletableFuture<String>> meshMetrics;
 
-  public OverviewFeature(OverviewContext node, SitesFeature sites, PendingEvents events) {
-    this.node = node;
+  public OverviewFeature(
+      OwnerView view,
+      OwnMinutes own,
+      ActivityMeter meter,
+      PendingEvents events,
+      SiteAccounts accounts,
+      Path directory,
+      StateDirectory state,
+      PeerCalls peers,
+      PeerCalls samplePeers,
+      PolicyStore policy,
+      EventLoops loops,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking) {
+    this.state = state;
+    this.policy = policy;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
+    this.blocking = blocking;
     this.events = events;
-    directory = node.statePath("history");
-    meter =
-        new ActivityMeter(
-            new ActivitySampler(
-                node.status(),
-                sites.inventory(),
-                node.serving().counters(),
-                node.models(),
-                node.membership()),
-            node.runtime()::nanos);
-    OwnerView view = new OwnerView(node);
+    this.directory = directory;
+    this.meter = meter;
+    this.own = own;
     self = view.self();
-    own = new OwnMinutes(node, view);
-    driver =
-        node.shutdown()
-            .add(
-                new RollupDriver(
-                    directory, view, own, events, node.peersForSamples(), node.runtime()));
+
+    driver = shutdown.add(new RollupDriver(directory, view, own, events, samplePeers, runtime));
     LiveCalls calls =
-        new LiveCalls(
-            node.peers(), node.loops().current(), node.id(), this::ownLiveReport, node.runtime());
-    LiveReports live = new LiveReports(self.site(), view, calls, node.runtime());
-    ReportHolders holders = new ReportHolders(self, driver, live, node.peers(), node.runtime());
+        new LiveCalls(peers, loops.current(), self.id(), this::ownLiveReport, runtime);
+    LiveReports live = new LiveReports(self.site(), view, calls, runtime);
+    ReportHolders holders = new ReportHolders(self, driver, live, peers, runtime);
     peerService = new RollupPeerService(holders, calls);
-    reports = new RolledUpReports(view, holders, own, node.blocking());
-    overview = new MeshOverview(live, sites.accounts()::addUsageTo, node.runtime());
-    meshMetrics = new MeshMetrics(reports, node.blocking(), node.runtime()::nanos)::scrape;
+    reports = new RolledUpReports(view, holders, own, blocking);
+    overview = new MeshOverview(live, accounts::addUsageTo, runtime);
+    meshMetrics = new MeshMetrics(reports, blocking, runtime::nanos)::scrape;
   }
 
   private CompletableFuture<LiveReport> ownLiveReport() {
     return CompletableFuture.supplyAsync(
         () ->
-            LiveCalls.withActivity(node.id(), meter.report())
-                .addAllReports(own.recent(Minutes.of(node.runtime().wallMillis())))
+            LiveCalls.withActivity(self.id(), meter.report())
+                .addAllReports(own.recent(Minutes.of(runtime.wallMillis())))
                 .build(),
-        node.blocking());
+        blocking);
   }
 
   /** The reports, events and owners of the mesh. */
@@ -127,7 +143,7 @@ public final class OverviewFeature implements Feature {
     // A disk that takes no state file has a problem already.
     return driver
         .diskFailure()
-        .filter(failure -> node.state().failure().isEmpty())
+        .filter(failure -> state.failure().isEmpty())
         .map(
             failure ->
                 ProblemKind.DISK_FULL.of(
@@ -147,16 +163,15 @@ public final class OverviewFeature implements Feature {
         self.site(),
         "node %s%s started, version %s".formatted(self.name(), at, Version.NUMBER));
     Runnable stop =
-        node.policy()
-            .watch(
-                node.policy().snapshot().version(),
-                new PolicyEvents(events, this::ownsRegion, node.policy()::snapshot));
-    node.shutdown().add(stop::run);
+        policy.watch(
+            policy.snapshot().version(),
+            new PolicyEvents(events, this::ownsRegion, policy::snapshot));
+    shutdown.add(stop::run);
     driver.start();
   }
 
   private boolean ownsRegion() {
     ReportOwners owners = reports.owners();
-    return owners.rankInRegion(node.id(), owners.regionOf(self.site())) != ReportOwners.Rank.NONE;
+    return owners.rankInRegion(self.id(), owners.regionOf(self.site())) != ReportOwners.Rank.NONE;
   }
 }

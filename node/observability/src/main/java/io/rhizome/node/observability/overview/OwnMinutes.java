@@ -2,11 +2,15 @@
 package io.rhizome.node.observability.overview;
 
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.protocol.reports.Latencies;
 import io.rhizome.node.protocol.reports.ReportSum;
+import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
@@ -25,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Makes this node's report of each minute. Thread-safe; blocks while it reads the GPUs. */
-final class OwnMinutes {
+public final class OwnMinutes {
   private static final Logger log = LoggerFactory.getLogger(OwnMinutes.class);
 
   /**
@@ -33,16 +37,28 @@ final class OwnMinutes {
    */
   private static final int MAX_IDLE_LINKS = 8;
 
-  private final OverviewContext node;
+  private final RequestCounters counters;
+  private final LocalExecutor executor;
+  private final LinkProfiles links;
+  private final Supplier<List<Problem>> ownProblems;
   private final Supplier<ReportOwners> owners;
   private final List<Consumer<Report.Builder>> contributors = new CopyOnWriteArrayList<>();
   private long openMinute;
   private @Nullable Report lastClosed;
 
-  OwnMinutes(OverviewContext node, Supplier<ReportOwners> owners) {
-    this.node = node;
+  public OwnMinutes(
+      Supplier<ReportOwners> owners,
+      RequestCounters counters,
+      LocalExecutor executor,
+      LinkProfiles links,
+      Supplier<List<Problem>> ownProblems,
+      NodeRuntime runtime) {
+    this.counters = counters;
+    this.executor = executor;
+    this.links = links;
+    this.ownProblems = ownProblems;
     this.owners = owners;
-    openMinute = Minutes.of(node.runtime().wallMillis());
+    openMinute = Minutes.of(runtime.wallMillis());
   }
 
   void addContributor(Consumer<Report.Builder> contributor) {
@@ -68,7 +84,7 @@ final class OwnMinutes {
 
   /** Closes the open minute, whether or not it has ended. */
   synchronized Report close() {
-    Report.Builder report = node.serving().counters().minute().take(node.traffic()::siteOf);
+    Report.Builder report = counters.minute().take(links.traffic()::siteOf);
     for (Consumer<Report.Builder> contributor : contributors) {
       try {
         contributor.accept(report);
@@ -84,19 +100,14 @@ final class OwnMinutes {
   /** The reports of the last closed minute, and of those since. */
   synchronized List<Report> recent(long nowMinute) {
     List<ProblemInfo> problems =
-        node.problems().get().stream()
+        ownProblems.get().stream()
             .filter(problem -> !problem.isSeenByAll())
             .map(Problem::toMessage)
             .toList();
     List<Report> reports = new ArrayList<>(Stream.ofNullable(lastClosed).toList());
     reports.add(
         complete(
-            node.serving()
-                .counters()
-                .minute()
-                .peek(node.traffic()::siteOf)
-                .addAllProblems(problems),
-            openMinute));
+            counters.minute().peek(links.traffic()::siteOf).addAllProblems(problems), openMinute));
     if (nowMinute > openMinute) {
       reports.add(complete(Report.newBuilder().addAllProblems(problems), nowMinute));
     }
@@ -104,11 +115,11 @@ final class OwnMinutes {
   }
 
   private Report complete(Report.Builder report, long minute) {
-    String site = node.traffic().site();
+    String site = links.traffic().site();
     List<LinkReport> used =
         report.getLinksList().stream().filter(link -> isLink(site, link.getTo())).toList();
     report.clearLinks().addAllLinks(used).addAllLinks(roundTrips(site, used));
-    node.executor()
+    executor
         .gpus()
         .forEach(
             gpu ->
@@ -148,7 +159,7 @@ final class OwnMinutes {
   private Stream<LinkReport> roundTrip(String other, ReportOwners now) {
     return now.nodesAt(other).stream()
         .filter(ReportingNode::present)
-        .map(peer -> node.links().to(peer.id()).rttNanos())
+        .map(peer -> links.to(peer.id()).rttNanos())
         .filter(nanos -> nanos > 0)
         .min(Comparator.naturalOrder())
         .stream()

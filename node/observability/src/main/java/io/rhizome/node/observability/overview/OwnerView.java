@@ -6,12 +6,17 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.link.SitePrices;
 import io.rhizome.node.mesh.members.KnownMember;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.DutyRanks;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.policy.routing.PolicyRouting;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,53 +24,67 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the owners of sites and regions from the membership and from policy. Thread-safe. */
-final class OwnerView implements Supplier<ReportOwners> {
+public final class OwnerView implements Supplier<ReportOwners> {
   /** Links change their class without a new version of the membership. */
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final OverviewContext node;
+  private final ThisNode self;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final LinkProfiles links;
+  private final PolicyRouting routing;
+  private final LongSupplier nanoClock;
   private final DutyRanks duties;
   private volatile @Nullable Latest latest;
 
   private record Latest(long version, long madeNanos, ReportOwners owners) {}
 
-  OwnerView(OverviewContext node) {
-    this.node = node;
-    duties = new DutyRanks(node.links(), node.membership());
+  public OwnerView(
+      ThisNode self,
+      Membership membership,
+      KnownMembers members,
+      LinkProfiles links,
+      PolicyRouting routing,
+      LongSupplier nanoClock) {
+    this.self = self;
+    this.membership = membership;
+    this.members = members;
+    this.links = links;
+    this.routing = routing;
+    this.nanoClock = nanoClock;
+    duties = new DutyRanks(links, membership);
   }
 
   /** The local node, which is known before policy has admitted it. */
   ReportingNode self() {
-    String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
-    return new ReportingNode(node.id(), name, node.traffic().site(), "", true, false);
+
+    return new ReportingNode(self.id(), self.name(), self.site(), "", true, false);
   }
 
   @Override
   public ReportOwners get() {
-    MembershipView view = node.membership().get();
+    MembershipView view = membership.get();
     Latest known = latest;
-    long now = node.runtime().nanos();
+    long now = nanoClock.getAsLong();
     if (known == null
         || known.version() != view.version()
         || now - known.madeNanos() > MAX_AGE_NANOS) {
       List<ReportingNode> nodes =
-          node.members().all().stream()
+          members.all().stream()
               .filter(member -> !duties.isOutOfSight(member.id()))
               .map(member -> describe(member, view))
               .toList();
-      SitePrices prices = node.links().prices();
+      SitePrices prices = links.prices();
       ReportOwners.Fleet fleet =
           new ReportOwners.Fleet(
-              prices::isPricedSite,
-              prices::isLeaf,
-              narrowAmong(nodes, node.members()::rights)::contains);
-      known =
-          new Latest(view.version(), now, new ReportOwners(nodes, node.links()::isMetered, fleet));
+              prices::isPricedSite, prices::isLeaf, narrowAmong(nodes, members::rights)::contains);
+      known = new Latest(view.version(), now, new ReportOwners(nodes, links::isMetered, fleet));
       latest = known;
     }
     return known.owners();
@@ -94,33 +113,28 @@ final class OwnerView implements Supplier<ReportOwners> {
         member.id(),
         member.name(),
         member.site(),
-        node.routing().regionOf(member.site()).orElse(member.region()),
+        routing.regionOf(member.site()).orElse(member.region()),
         member.present(),
         relaying != null && relaying.dialsOutOnly());
   }
 
   /** See {@link MeshReports#maySeeSamples}. */
   boolean maySeeSamples(NodeId other) {
-    MembershipView view = node.membership().get();
-    return other.equals(node.id())
-        || (get()
-                .node(other)
-                .filter(known -> known.site().equals(node.traffic().site()))
-                .isPresent()
-            && view.member(node.id())
-                .flatMap(
-                    self -> view.member(other).map(peer -> node.routing().mayCarry(self, peer)))
+    MembershipView view = membership.get();
+    return other.equals(self.id())
+        || (get().node(other).filter(known -> known.site().equals(self.site())).isPresent()
+            && view.member(self.id())
+                .flatMap(own -> view.member(other).map(peer -> routing.mayCarry(own, peer)))
                 .orElse(false));
   }
 
   /** True if a node left of its own accord. */
   boolean hasLeft(NodeId other) {
-    return node.membership().get().member(other).map(Member::status).orElse(null)
-        == Member.Status.LEFT;
+    return membership.get().member(other).map(Member::status).orElse(null) == Member.Status.LEFT;
   }
 
   /** Returns 0 for a node that gossip does not know. */
   long incarnationOf(NodeId other) {
-    return node.membership().get().member(other).map(Member::incarnation).orElse(0L);
+    return membership.get().member(other).map(Member::incarnation).orElse(0L);
   }
 }

@@ -8,6 +8,7 @@ import io.rhizome.node.pipelines.steps.IngressCalls;
 import io.rhizome.node.pipelines.steps.StepInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.pipelines.steps.StepRun;
+import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.ClientCredentials;
 import io.rhizome.node.policy.access.PortAuthenticator;
 import io.rhizome.node.policy.resources.PipelineSpec;
@@ -35,17 +36,11 @@ final class IngressDetector implements FrigateProtocol.Detector {
   private final List<PipelineSpec.Step> steps;
   private final long timeoutNanos;
 
-  IngressDetector(FrigateContext node) {
-    NodeConfig config = node.config();
-    calls =
-        new IngressCalls.Dependencies(
-            node.ingress(),
-            node.serving().inFlightBytes(),
-            node.blocking(),
-            config.request().maxBytes(),
-            node.runtime());
-    port = new PortAuthenticator(node.access(), !config.frigate().onLoopback());
-    secrets = node.secrets();
+  IngressDetector(
+      NodeConfig config, IngressCalls.Dependencies calls, Access access, NodeSecrets secrets) {
+    this.calls = calls;
+    port = new PortAuthenticator(access, !config.frigate().onLoopback());
+    this.secrets = secrets;
     steps = List.of(new PipelineSpec.Step(config.frigate().model(), false, "", null, null));
     timeoutNanos = config.request().defaultTimeout().toNanos();
   }

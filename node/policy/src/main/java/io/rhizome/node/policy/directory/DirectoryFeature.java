@@ -3,24 +3,40 @@ package io.rhizome.node.policy.directory;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.members.FarMembers;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.join.AddressCalls;
 import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.store.state.StateDirectory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** Lets a leaf find the members of other leaves, and answers the questions of leaves. */
 public final class DirectoryFeature implements Feature {
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
-  private final DirectoryContext node;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final PolicyEnrolledMembers enrolled;
+  private final MeshChannels channels;
+  private final PolicyRouting routing;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
+  private final Executor blocking;
   private final DirectoryClient client;
   private final MeetingPlaces meetingPlaces;
 
@@ -35,30 +51,53 @@ public final class DirectoryFeature implements Feature {
    * @param leads gives the addresses at which members that are out of contact may be
    */
   public DirectoryFeature(
-      DirectoryContext node,
       FarAdmissions admissions,
       AddressCalls strangers,
-      Supplier<List<Endpoint>> leads) {
+      Supplier<List<Endpoint>> leads,
+      StateDirectory state,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      MeshChannels channels,
+      PolicyRouting routing,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking) {
+    this.membership = membership;
+    this.members = members;
+    this.enrolled = enrolled;
+    this.channels = channels;
+    this.routing = routing;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
+    this.blocking = blocking;
     this.admissions = admissions;
-    FarMembers far = node.members().far();
-    this.node = node;
+    FarMembers far = members.far();
     client =
         new DirectoryClient(
-            node.membership(),
-            node.enrolled()::current,
-            node.channels(),
+            membership,
+            enrolled::current,
+            channels,
             admissions,
             () -> far.fetched().members().keySet(),
-            node.blocking(),
-            node.runtime()::nanos);
-    meetingPlaces = new MeetingPlaces(client, node.membership(), node.state());
+            blocking,
+            runtime::nanos);
+    meetingPlaces = new MeetingPlaces(client, membership, state);
     callers =
         new CallerLookups(
-            node.enrolled()::current,
-            admissions::keptNodes,
-            client::askForAdmission,
-            node.runtime()::nanos);
-    introductions = new Introductions(node, client, admissions, meetingPlaces, strangers, leads);
+            enrolled::current, admissions::keptNodes, client::askForAdmission, runtime::nanos);
+    introductions =
+        new Introductions(
+            client,
+            admissions,
+            meetingPlaces,
+            strangers,
+            leads,
+            state,
+            membership,
+            enrolled,
+            channels,
+            blocking);
     far.attach(client);
   }
 
@@ -86,15 +125,14 @@ public final class DirectoryFeature implements Feature {
   public List<PeerService> peerServices() {
     DirectoryAnswers answers =
         new DirectoryAnswers(
-            node.membership(),
-            node.members().sightings()::current,
-            site -> node.channels().links().prices().isLeaf(site),
-            member -> node.routing().place(member, member));
+            membership,
+            members.sightings()::current,
+            site -> channels.links().prices().isLeaf(site),
+            member -> routing.place(member, member));
     return List.of(
-        PeerService.of(new DirectoryService(answers, client, admissions))
-            .blockingOn(node.blocking()),
-        PeerService.forStrangers(new IntroductionService(admissions, node.enrolled()))
-            .blockingOn(node.blocking()));
+        PeerService.of(new DirectoryService(answers, client, admissions)).blockingOn(blocking),
+        PeerService.forStrangers(new IntroductionService(admissions, enrolled))
+            .blockingOn(blocking));
   }
 
   /** Asks again before it drops a superseded admission, so that calls to that node go on. */
@@ -108,22 +146,23 @@ public final class DirectoryFeature implements Feature {
     } else {
       var unused =
           CompletableFuture.allOf(answers)
-              .whenCompleteAsync((done, failure) -> admissions.dropOutdated(), node.blocking());
+              .whenCompleteAsync((done, failure) -> admissions.dropOutdated(), blocking);
     }
   }
 
   @Override
   public void start() {
-    node.every(
-        PERIOD,
-        () -> {
-          node.members().far().expire();
-          meetingPlaces.tick(node.runtime().nanos());
-          renewAdmissions();
-          client
-              .pages()
-              .expire(node.enrolled().current().policy().version() / EpochStatement.VERSIONS);
-          introductions.tick(node.runtime().nanos());
-        });
+    shutdown.add(
+        runtime.every(
+            PERIOD,
+            () -> {
+              members.far().expire();
+              meetingPlaces.tick(runtime.nanos());
+              renewAdmissions();
+              client
+                  .pages()
+                  .expire(enrolled.current().policy().version() / EpochStatement.VERSIONS);
+              introductions.tick(runtime.nanos());
+            }));
   }
 }

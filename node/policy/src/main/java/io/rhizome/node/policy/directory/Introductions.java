@@ -12,16 +12,21 @@ import io.rhizome.mesh.v1.IntroductionServiceGrpc;
 import io.rhizome.mesh.v1.WitnessedAdmission;
 import io.rhizome.node.base.runtime.SlowingSchedule;
 import io.rhizome.node.base.storage.NodeFiles;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.transport.Lane;
+import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerCalls;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.join.AddressCalls;
 import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -46,7 +51,10 @@ final class Introductions {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final DirectoryContext node;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final MeshChannels channels;
+  private final Executor blocking;
   private final DirectoryClient client;
   private final FarAdmissions admissions;
   private final MeetingPlaces meetingPlaces;
@@ -62,26 +70,33 @@ final class Introductions {
 
   /** Reads the stored admission, which blocks. */
   Introductions(
-      DirectoryContext node,
       DirectoryClient client,
       FarAdmissions admissions,
       MeetingPlaces meetingPlaces,
       AddressCalls addresses,
-      Supplier<List<Endpoint>> leads) {
-    this.node = node;
+      Supplier<List<Endpoint>> leads,
+      StateDirectory state,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      MeshChannels channels,
+      Executor blocking) {
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.channels = channels;
+    this.blocking = blocking;
     this.client = client;
     this.admissions = admissions;
     this.meetingPlaces = meetingPlaces;
     this.addresses = addresses;
     this.leads = leads;
-    file = node.state().in("policy").file("own-admission", FORMAT);
+    file = state.in("policy").file("own-admission", FORMAT);
     saved = file.read().orElse(null);
     admissions.learn(Stream.ofNullable(saved).toList());
   }
 
   /** Call it every few seconds, from one thread; blocks. */
   void tick(long nowNanos) {
-    if (!client.isLeaf() || !node.enrolled().current().isProtected()) {
+    if (!client.isLeaf() || !enrolled.current().isProtected()) {
       return;
     }
     boolean alone = client.directories().isEmpty();
@@ -107,12 +122,12 @@ final class Introductions {
       asking.restart();
     } else if (asking.isDue(nowNanos)) {
       asking.onAttempt(nowNanos);
-      logFailure(client.askForAdmission(node.membership().get().self()));
+      logFailure(client.askForAdmission(membership.get().self()));
     }
   }
 
   private void introduce() {
-    boolean knowsAll = !node.enrolled().current().policy().lacksFarNodes();
+    boolean knowsAll = !enrolled.current().policy().lacksFarNodes();
     IntroduceRequest.Builder builder = IntroduceRequest.newBuilder().setKnowsAll(knowsAll);
     admissions.own().ifPresent(builder::setOwn);
     if (knowsAll && !builder.hasOwn()) {
@@ -120,7 +135,7 @@ final class Introductions {
     }
     admissions.keptNodes().forEach(known -> builder.addKnown(known.prefix()));
     IntroduceRequest request = builder.build();
-    MembershipView view = node.membership().get();
+    MembershipView view = membership.get();
     List<Member> peers =
         view.members().values().stream()
             .filter(member -> member.status().usable() && !member.id().equals(view.self()))
@@ -144,7 +159,7 @@ final class Introductions {
     if (!knowsAll && !asked.isEmpty() && request.getKnownCount() < FarAdmissions.MAX_KEPT) {
       NodeId peer = asked.get(Math.floorMod(turn++, asked.size())).id();
       learnFrom(
-          node.channels()
+          channels
               .calls(Lane.CONTROL)
               .call(
                   peer,
@@ -163,7 +178,7 @@ final class Introductions {
                 learned = true;
               }
             },
-            node.blocking()));
+            blocking));
   }
 
   private static void logFailure(CompletableFuture<?> call) {

@@ -11,13 +11,13 @@ import java.util.Optional;
  * The newest codes of this node. They are never stored, so a restart ends them all. Ended codes
  * stay until newer ones replace them, so that a late user learns the reason. Thread-safe.
  */
-final class PairingCodes {
+public final class PairingCodes {
   static final int MAX_CODES = 16;
 
   private final NodeRuntime runtime;
   private final Map<String, OpenCode> oldestFirst = new LinkedHashMap<>();
 
-  PairingCodes(NodeRuntime runtime) {
+  public PairingCodes(NodeRuntime runtime) {
     this.runtime = runtime;
   }
 
@@ -43,7 +43,7 @@ final class PairingCodes {
   }
 
   /** Returns whether some machine may still be looking for this node. */
-  synchronized boolean hasLiveCode() {
+  public synchronized boolean hasLiveCode() {
     return oldestFirst.values().stream()
         .anyMatch(open -> open.describe(now()).getSecondsLeft() > 0);
   }

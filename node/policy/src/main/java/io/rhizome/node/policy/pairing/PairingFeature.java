@@ -6,8 +6,13 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
@@ -16,6 +21,8 @@ import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.feature.UnaryReplies;
 import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.text.Excerpt;
 import io.rhizome.v1.CodeInfo;
 import io.rhizome.v1.CreateCodeRequest;
@@ -24,6 +31,7 @@ import io.rhizome.v1.PairingServiceGrpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Makes pairing codes for operators, and redeems them on the mesh port. */
 public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplBase
@@ -33,17 +41,38 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
 
   private static final int MAX_OTHER_SEEDS = 4;
 
-  private final PairingContext node;
+  private final NodeId self;
+  private final NodeConfig config;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore policy;
+  private final EventSink events;
+  private final NodeRuntime runtime;
+  private final Executor blocking;
   private final PairingCodes codes;
 
-  public PairingFeature(PairingContext node) {
-    this.node = node;
-    codes = new PairingCodes(node.runtime());
-  }
-
-  /** Returns whether a machine with a code may be searching the local network for this node. */
-  public boolean hasLiveCode() {
-    return codes.hasLiveCode();
+  public PairingFeature(
+      NodeId self,
+      PairingCodes codes,
+      NodeConfig config,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore policy,
+      EventSink events,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.self = self;
+    this.config = config;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.policy = policy;
+    this.events = events;
+    this.runtime = runtime;
+    this.blocking = blocking;
+    this.codes = codes;
   }
 
   @Override
@@ -51,27 +80,21 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
     return List.of(
         PeerService.forStrangers(
             new ExchangeService(
-                node.id(),
-                codes,
-                node.policy(),
-                this::describeHost,
-                node.events(),
-                node.runtime(),
-                node.blocking())));
+                self, codes, policy, this::describeHost, events, runtime, blocking)));
   }
 
   private ExchangeService.Host describeHost() {
-    NodeConfig config = node.config();
+
     NodeAddress api =
         new NodeAddress(
-            node.advertisement().api(),
+            advertisement.api(),
             config.apiPlaintext() ? NodeAddress.Transport.PLAIN : NodeAddress.Transport.TLS,
-            config.apiPlaintext() || config.apiCertificate() != null ? null : node.id());
+            config.apiPlaintext() || config.apiCertificate() != null ? null : self);
     return new ExchangeService.Host(
         api.toString(),
         config.api().onLoopback() || config.http().onLoopback() || config.apiPlaintext(),
-        node.membership().get().members().values().stream()
-            .filter(member -> !member.id().equals(node.id()) && member.status().usable())
+        membership.get().members().values().stream()
+            .filter(member -> !member.id().equals(self) && member.status().usable())
             .filter(member -> !NodeAddress.isLoopback(member.state().mesh().host()))
             .limit(MAX_OTHER_SEEDS)
             .map(
@@ -97,9 +120,9 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
   public void addRoutes(AdminRoutes routes) {
     new PairingEndpoints(
             routes,
-            () -> node.enrolled().current().mesh().orElse(""),
-            node.policy()::snapshot,
-            node.runtime()::wallMillis,
+            () -> enrolled.current().mesh().orElse(""),
+            policy::snapshot,
+            runtime::wallMillis,
             this::create)
         .add();
   }
@@ -116,7 +139,7 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
     } catch (IllegalArgumentException e) {
       return fail(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
     }
-    if (node.policy().status().overdueNanos() > POLICY_OVERDUE.toNanos()) {
+    if (policy.status().overdueNanos() > POLICY_OVERDUE.toNanos()) {
       return fail(
           Status.UNAVAILABLE,
           "no machine can be paired, because this node reaches no majority of the voters; `rhizome status` gives the remedy");
@@ -141,11 +164,11 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
   }
 
   private CodeInfo.Builder describe(OpenCode open) {
-    Endpoint mesh = node.advertisement().mesh();
+    Endpoint mesh = advertisement.mesh();
     return open.describe(codes.now()).toBuilder()
         .setAddress(mesh.toString())
         .addAllOtherAddresses(
-            node.advertisement().otherHosts().stream()
+            advertisement.otherHosts().stream()
                 .map(host -> new Endpoint(host, mesh.port()).toString())
                 .toList());
   }

@@ -2,31 +2,19 @@
 package io.rhizome.node.policy.quorum;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.PeerService;
-import io.rhizome.node.policy.Epochs;
-import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.policy.enrollment.ExcerptIndex;
 import io.rhizome.node.policy.fleet.FleetNode;
 import io.rhizome.node.policy.quorum.peers.EpochExchangeService;
-import io.rhizome.node.policy.quorum.peers.FeedPace;
 import io.rhizome.node.policy.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.policy.quorum.peers.PolicyFeedService;
 import io.rhizome.node.policy.quorum.peers.RaftService;
-import io.rhizome.node.policy.quorum.peers.VotingEpoch;
-import io.rhizome.node.policy.revocations.RevocationSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,42 +31,24 @@ public final class PolicyFeature implements Feature {
   private final Supplier<List<Problem>> problems;
 
   public PolicyFeature(
-      NodeId self,
       String mesh,
       QuorumMember quorum,
-      PolicyStore store,
-      BooleanSupplier awaited,
-      Epochs epochs,
-      RecoveryStart recovery,
+      PolicyService service,
+      PolicyFeedService feed,
       EpochExchangeService exchange,
       GrpcVoterTransport voters,
-      Function<NodeId, FeedPace> pace,
-      Predicate<NodeId> metered,
-      Predicate<NodeId> atLeaf,
-      Function<PolicyImage, Optional<ExcerptIndex>> indexes,
       @Nullable BootstrapProposer founder,
       KnownMembers members,
       Supplier<List<Problem>> problems) {
-    this.problems = problems;
     this.mesh = mesh;
     this.quorum = quorum;
-
+    this.service = service;
+    this.feed = feed;
     this.exchange = exchange;
     this.voters = voters;
-    this.feed =
-        new PolicyFeedService(
-            self,
-            quorum.store(),
-            new VotingEpoch(epochs, quorum::voterEpoch),
-            pace,
-            atLeaf,
-            indexes,
-            quorum.thread());
-    this.service =
-        new PolicyService(
-            mesh, metered, store, new PolicyRecoveryPort(epochs::current, recovery), awaited);
     this.founder = founder;
     this.members = members;
+    this.problems = problems;
   }
 
   @Override
@@ -92,26 +62,6 @@ public final class PolicyFeature implements Feature {
   @Override
   public List<PublicService> publicServices() {
     return List.of(PublicService.of(service, PolicyService.PERMISSIONS));
-  }
-
-  /** See {@link PolicyService#applyRevocations}. */
-  public void applyRevocations(Supplier<RevocationSet> known) {
-    service.applyRevocations(known);
-  }
-
-  /** See {@link PolicyService#setFarNodes}. */
-  public void setFarNodes(PolicyService.FarNodes source) {
-    service.setFarNodes(source);
-  }
-
-  /** See {@link PolicyService#checkVectors}. */
-  public void checkVectors(PolicyService.VectorCheck check) {
-    service.checkVectors(check);
-  }
-
-  /** See {@link PolicyService#refuseLosses}. */
-  public void refuseLosses(PolicyService.Losses losses) {
-    service.refuseLosses(losses);
   }
 
   @Override

@@ -82,13 +82,10 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private final BooleanSupplier awaited;
   private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
-  private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
-
-  private volatile VectorCheck vectors =
-      (proposal, replace) -> CompletableFuture.completedFuture(null);
-  private volatile Supplier<RevocationSet> revocations = () -> RevocationSet.EMPTY;
-
-  private volatile FarNodes farNodes = CompletableFuture::completedFuture;
+  private final Supplier<RevocationSet> revocations;
+  private final FarNodes farNodes;
+  private final VectorCheck vectors;
+  private final Losses losses;
 
   /** Adds the admissions of other leaves to an excerpt, as far as they can be fetched. */
   @FunctionalInterface
@@ -117,18 +114,28 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
    * @param mesh the mesh id, which proposals must name
    * @param metered tests whether the link to a node is priced, capped or thin
    * @param awaited true while this node has no complete policy
+   * @param revocations are applied to what callers see, so that no list has a revoked credential
+   * @param losses refuses a proposal unless it is forced
    */
   public PolicyService(
       String mesh,
       Predicate<NodeId> metered,
       PolicyStore store,
       PolicyRecoveryPort recovery,
-      BooleanSupplier awaited) {
+      BooleanSupplier awaited,
+      Supplier<RevocationSet> revocations,
+      FarNodes farNodes,
+      VectorCheck vectors,
+      Losses losses) {
     this.awaited = awaited;
     this.mesh = mesh;
     this.metered = metered;
     this.store = store;
     this.recovery = recovery;
+    this.revocations = revocations;
+    this.farNodes = farNodes;
+    this.vectors = vectors;
+    this.losses = losses;
   }
 
   @Override
@@ -154,26 +161,6 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
                             .asRuntimeException());
                   }
                 });
-  }
-
-  /** Sets the source of far nodes, which commands expect in an excerpt. */
-  public void setFarNodes(FarNodes source) {
-    farNodes = source;
-  }
-
-  /** Refuses proposals with such losses, unless they are forced. */
-  public void refuseLosses(Losses found) {
-    losses = found;
-  }
-
-  /** Refuses the proposals that fail this check. */
-  public void checkVectors(VectorCheck check) {
-    vectors = check;
-  }
-
-  /** Shows policy with these revocations applied, so that no list has a revoked credential. */
-  public void applyRevocations(Supplier<RevocationSet> known) {
-    revocations = known;
   }
 
   private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {

@@ -5,13 +5,26 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.ways.LinkGraph;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.NodeAdvertisement;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.gossip.RareUpdates;
 import io.rhizome.node.mesh.link.ClosedLinks;
+import io.rhizome.node.mesh.transport.Lane;
 import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.routing.PolicyRouting;
+import io.rhizome.store.state.StateDirectory;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -21,6 +34,7 @@ import java.util.stream.Stream;
 
 /** Measures this node's resources, and accounts for the traffic on its site's links. */
 public final class SitesFeature implements Feature {
+  private final NodeAdvertisement advertisement;
   private final String site;
   private final SiteAccounts accounts;
   private final LocalInventory inventory;
@@ -32,47 +46,52 @@ public final class SitesFeature implements Feature {
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
 
-  public SitesFeature(SitesContext node) {
-    site = node.traffic().site();
-    channels = node.channels();
-    membership = node.membership();
+  public SitesFeature(
+      ThisNode self,
+      NodeConfig config,
+      Path directory,
+      StateDirectory state,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      MeshChannels channels,
+      PolicyStore policy,
+      PolicyRouting routing,
+      LocalExecutor executor,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.advertisement = advertisement;
+    site = self.site();
+    this.channels = channels;
+    this.membership = membership;
     accounts =
-        new SiteAccounts(
-            node.id(),
-            node.links(),
-            node.policy(),
-            node.state().in("links"),
-            node.runtime().wall());
-    node.links().setPriced(accounts);
-    node.enrolled().onChange(accounts::onEnrollments);
+        new SiteAccounts(self.id(), channels.links(), policy, state.in("links"), runtime.wall());
+    channels.links().setPriced(accounts);
+    enrolled.onChange(accounts::onEnrollments);
     inventory =
         new LocalInventory(
-            node.stateDirectory(),
-            node.config().power(),
-            node.executor(),
-            accounts,
-            node.membership(),
-            node.runtime()::nanos);
+            directory, config.power(), executor, accounts, membership, runtime::nanos);
     exchange =
         new LinkUsageExchange(
-            node.peers(), new RareUpdates(node.links(), node.runtime()::nanos), accounts);
+            channels.calls(Lane.CONTROL),
+            new RareUpdates(channels.links(), runtime::nanos),
+            accounts);
     SiteMonitor monitor =
-        node.shutdown()
-            .add(
-                new SiteMonitor(
-                    accounts,
-                    inventory,
-                    node.membership(),
-                    exchange::startWith,
-                    node.routing()::setAvoidedLinks,
-                    node.runtime()));
-    node.every(SiteMonitor.TICK, monitor::tick);
-    probes = new LinkProbes(channels, node.membership());
-    nanoClock = node.runtime()::nanos;
-    node.every(SiteMonitor.TICK, () -> classify(node));
-    wayEnds = new WayEnds(node.routing()::checkRelay);
-    isAdmitted = id -> node.enrolled().current().revoked(id).isEmpty();
-    node.every(SiteMonitor.TICK, this::reviewWays);
+        shutdown.add(
+            new SiteMonitor(
+                accounts,
+                inventory,
+                membership,
+                exchange::startWith,
+                routing::setAvoidedLinks,
+                runtime));
+    shutdown.add(runtime.every(SiteMonitor.TICK, monitor::tick));
+    probes = new LinkProbes(channels, membership);
+    nanoClock = runtime::nanos;
+    shutdown.add(runtime.every(SiteMonitor.TICK, this::classify));
+    wayEnds = new WayEnds(routing::checkRelay);
+    isAdmitted = id -> enrolled.current().revoked(id).isEmpty();
+    shutdown.add(runtime.every(SiteMonitor.TICK, this::reviewWays));
   }
 
   private void reviewWays() {
@@ -89,10 +108,10 @@ public final class SitesFeature implements Feature {
     return wayEnds.lostRelays(membership.get());
   }
 
-  private void classify(SitesContext node) {
-    probes.tick(node.runtime().nanos(), node.membership().get());
+  private void classify() {
+    probes.tick(nanoClock.getAsLong(), membership.get());
 
-    node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());
+    advertisement.setMeasured(LinkProfiles.THIN_LABEL, channels.links().thinLabel());
   }
 
   public SiteAccounts accounts() {

@@ -7,10 +7,14 @@ import io.rhizome.mesh.v1.CertificatePeerServiceGrpc;
 import io.rhizome.mesh.v1.CertifyRequest;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.node.policy.certificates.PortCertificates;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.text.ConfigException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,32 +34,50 @@ final class Certification {
   /** Covers a home. In a larger mesh, the founder is the likely holder of the CA's key. */
   private static final int MAX_ASKED = 8;
 
-  private final TrustContext node;
+  private final NodeId self;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final PeerCalls peers;
+  private final PolicyStore policy;
+  private final NodeRuntime runtime;
+  private final Executor blocking;
   private final PortCertificates certificates;
   private final CertificateIssuer issuer;
   private final CertificateRequests<List<String>> requests =
       new CertificateRequests<>(this::request);
   private volatile boolean unanswered;
 
-  Certification(TrustContext node, PortCertificates certificates, Path authority) {
-    this.node = node;
+  Certification(
+      NodeId self,
+      PortCertificates certificates,
+      Path authority,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      PolicyStore policy,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.self = self;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.peers = peers;
+    this.policy = policy;
+    this.runtime = runtime;
+    this.blocking = blocking;
     this.certificates = certificates;
     issuer =
         new CertificateIssuer(
-            authority,
-            () -> node.enrolled().current().nodes(),
-            node.membership(),
-            node.runtime().wall());
+            authority, () -> enrolled.current().nodes(), membership, runtime.wall());
   }
 
   PeerService service() {
-    return PeerService.of(issuer).blockingOn(node.blocking());
+    return PeerService.of(issuer).blockingOn(blocking);
   }
 
   void tick() {
     certificates
-        .hostsToCertify(node.policy().snapshot())
-        .ifPresentOrElse(hosts -> requests.tick(node.runtime().nanos(), hosts), requests::reset);
+        .hostsToCertify(policy.snapshot())
+        .ifPresentOrElse(hosts -> requests.tick(runtime.nanos(), hosts), requests::reset);
     unanswered = requests.keepFailing();
   }
 
@@ -72,15 +95,15 @@ final class Certification {
   }
 
   private boolean request(List<String> hosts) {
-    Optional<String> own = issuer.issue(node.id(), hosts);
+    Optional<String> own = issuer.issue(self, hosts);
     own.ifPresent(this::install);
     return own.isPresent() || peers().stream().anyMatch(peer -> ask(peer, hosts));
   }
 
   private List<NodeId> peers() {
-    Optional<NodeId> founder = node.enrolled().current().founder();
-    return node.membership().get().members().values().stream()
-        .filter(member -> member.status().usable() && !member.id().equals(node.id()))
+    Optional<NodeId> founder = enrolled.current().founder();
+    return membership.get().members().values().stream()
+        .filter(member -> member.status().usable() && !member.id().equals(self))
         .map(Member::id)
         .sorted(Comparator.comparing(id -> !founder.equals(Optional.of(id))))
         .limit(MAX_ASKED)
@@ -90,7 +113,7 @@ final class Certification {
   private boolean ask(NodeId peer, List<String> hosts) {
     try {
       install(
-          node.peers()
+          peers
               .call(
                   peer,
                   CertificatePeerServiceGrpc.getCertifyMethod(),
@@ -106,6 +129,6 @@ final class Certification {
   }
 
   private void install(String pem) {
-    certificates.install(new NodeCertificate(node.id(), pem));
+    certificates.install(new NodeCertificate(self, pem));
   }
 }

@@ -8,6 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ReleaseTermRequest;
 import io.rhizome.mesh.v1.ReleaseTermResponse;
 import io.rhizome.mesh.v1.TermPeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.mesh.identity.OwnCertificate.WantedTerm;
 import io.rhizome.node.mesh.transport.CallingPeer;
@@ -15,12 +16,14 @@ import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.node.policy.certificates.PortCertificates;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.text.ConfigException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,32 +36,43 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(TermRenewal.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private final TrustContext node;
+  private final NodeId self;
+  private final PeerCalls peers;
+  private final NodeRuntime runtime;
+  private final Executor blocking;
   private final PortCertificates certificates;
   private final CertificateRequests<Need> requests = new CertificateRequests<>(this::request);
 
   /** The day makes a node ask again daily if it has no clock. */
   private record Need(WantedTerm term, long day) {}
 
-  TermRenewal(TrustContext node, PortCertificates certificates) {
-    this.node = node;
+  TermRenewal(
+      NodeId self,
+      PortCertificates certificates,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      NodeRuntime runtime,
+      Executor blocking) {
+    this.self = self;
+    this.peers = peers;
+    this.runtime = runtime;
+    this.blocking = blocking;
     this.certificates = certificates;
-    certificates.watchRenewers(
-        id -> node.enrolled().isNode(id) || node.enrolled().current().mayBeFarNode(id));
+    certificates.watchRenewers(id -> enrolled.isNode(id) || enrolled.current().mayBeFarNode(id));
   }
 
   PeerService service() {
-    return PeerService.of(this).blockingOn(node.blocking());
+    return PeerService.of(this).blockingOn(blocking);
   }
 
   void tick() {
-    long now = node.runtime().nanos();
+    long now = runtime.nanos();
     certificates
         .wantedTerm()
         .ifPresentOrElse(
             term ->
                 requests.tick(
-                    now, new Need(term, TimeUnit.MILLISECONDS.toDays(node.runtime().wallMillis()))),
+                    now, new Need(term, TimeUnit.MILLISECONDS.toDays(runtime.wallMillis()))),
             requests::reset);
   }
 
@@ -66,7 +80,7 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
     ReleaseTermRequest.Builder request =
         ReleaseTermRequest.newBuilder().setPem(Pem.certificate(need.term().issued()));
     if (need.term().number() >= 0) {
-      request.setTimeMillis(node.runtime().wallMillis());
+      request.setTimeMillis(runtime.wallMillis());
     }
     return certificates.renewTerm(need.term(), renewer -> ask(renewer, request.build()));
   }
@@ -74,9 +88,9 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
   private Optional<String> ask(NodeId renewer, ReleaseTermRequest request) {
     try {
       ReleaseTermResponse response =
-          renewer.equals(node.id())
+          renewer.equals(self)
               ? release(renewer, request)
-              : node.peers()
+              : peers
                   .call(
                       renewer,
                       TermPeerServiceGrpc.getReleaseTermMethod(),

@@ -3,15 +3,24 @@ package io.rhizome.node.policy.trust;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.certificates.PortCertificates;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,19 +28,43 @@ import org.jspecify.annotations.Nullable;
 public final class TrustFeature implements Feature {
   private static final Duration PERIOD = Duration.ofSeconds(2);
 
-  private final TrustContext node;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
   private final PortCertificates certificates;
   private final TermRenewal terms;
   private final @Nullable Certification certification;
 
-  public TrustFeature(TrustContext node, PortCertificates certificates) {
-    this.node = node;
+  public TrustFeature(
+      NodeId self,
+      PortCertificates certificates,
+      @Nullable Path authority,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      PolicyStore policy,
+      EventSink events,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking) {
+    this.runtime = runtime;
+    this.shutdown = shutdown;
     this.certificates = certificates;
-    terms = new TermRenewal(node, certificates);
-    Path authority = node.config().identity().authority();
-    certification = authority == null ? null : new Certification(node, certificates, authority);
-    node.enrolled()
-        .onChange(new EnrollmentEvents(node.enrolled().current(), node.events())::onChange);
+    terms = new TermRenewal(self, certificates, enrolled, peers, runtime, blocking);
+
+    certification =
+        authority == null
+            ? null
+            : new Certification(
+                self,
+                certificates,
+                authority,
+                membership,
+                enrolled,
+                peers,
+                policy,
+                runtime,
+                blocking);
+    enrolled.onChange(new EnrollmentEvents(enrolled.current(), events)::onChange);
   }
 
   @Override
@@ -66,8 +99,8 @@ public final class TrustFeature implements Feature {
   @Override
   public void start() {
     if (certification != null) {
-      node.every(PERIOD, certification::tick);
+      shutdown.add(runtime.every(PERIOD, certification::tick));
     }
-    node.every(PERIOD, terms::tick);
+    shutdown.add(runtime.every(PERIOD, terms::tick));
   }
 }

@@ -171,6 +171,7 @@ class RelaysTest {
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
               tls,
               enrolled,
+              peer -> CompletableFuture.completedFuture(null),
               channels.links(),
               new InFlightBytes(MAX_BYTES, System::nanoTime),
               List.of(PeerService.of(streams), relays.service(), PeerService.of(chunks)),

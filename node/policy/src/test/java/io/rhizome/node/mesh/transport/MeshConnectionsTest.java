@@ -43,7 +43,11 @@ class MeshConnectionsTest {
 
   private final EnrolledMembers nobody = EnrollmentFixtures.of(new Roster(List.of(), List.of()));
   private final MeshConnections connections =
-      new MeshConnections(nobody, TestLinks.none(), System::nanoTime);
+      new MeshConnections(
+          nobody,
+          peer -> CompletableFuture.completedFuture(null),
+          TestLinks.none(),
+          System::nanoTime);
   private final Listening socket = connections.watched(new Listening());
 
   private static final class Listening extends EmbeddedChannel implements ServerChannel {}

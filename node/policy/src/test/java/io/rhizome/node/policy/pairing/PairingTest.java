@@ -61,6 +61,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -154,6 +155,7 @@ final class PairingTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             new MeshTls(node, Enrollments.NONE),
             Enrollments.NONE,
+            peer -> CompletableFuture.completedFuture(null),
             TestLinks.none(),
             new InFlightBytes(MAX_BYTES, System::nanoTime),
             List.of(PeerService.forStrangers(exchange)),

@@ -22,6 +22,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.revocations.RevocationSet;
 import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.ProposeRequest;
@@ -64,8 +65,12 @@ class PolicyServiceTest {
             voter -> false,
             store,
             new PolicyRecoveryPort(Optional::empty, (order, force, newerFrom) -> recovered(order)),
-            awaited::get);
-    policy.refuseLosses(proposal -> CompletableFuture.completedFuture(losses));
+            awaited::get,
+            () -> RevocationSet.EMPTY,
+            CompletableFuture::completedFuture,
+            (proposal, replace) -> CompletableFuture.completedFuture(null),
+            proposal -> CompletableFuture.completedFuture(losses));
+
     server = InProcessServerBuilder.forName(name).addService(policy).build().start();
     channel = InProcessChannelBuilder.forName(name).build();
   }

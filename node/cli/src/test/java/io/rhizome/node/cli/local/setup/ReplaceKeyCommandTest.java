@@ -26,6 +26,7 @@ import io.rhizome.node.policy.enrollment.Founding;
 import io.rhizome.node.policy.enrollment.MeshRules;
 import io.rhizome.node.policy.quorum.PolicyRecoveryPort;
 import io.rhizome.node.policy.quorum.PolicyService;
+import io.rhizome.node.policy.revocations.RevocationSet;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
@@ -112,7 +113,11 @@ class ReplaceKeyCommandTest {
                     unreliable(policy),
                     new PolicyRecoveryPort(
                         Optional::empty, (order, force, newerFrom) -> new CompletableFuture<>()),
-                    () -> false))
+                    () -> false,
+                    () -> RevocationSet.EMPTY,
+                    CompletableFuture::completedFuture,
+                    (proposal, replace) -> CompletableFuture.completedFuture(null),
+                    proposal -> CompletableFuture.completedFuture(List.of())))
             .addService(new Challenges())
             .intercept(new ProofRecorder())
             .build()

@@ -28,6 +28,7 @@ import io.rhizome.node.policy.access.Role;
 import io.rhizome.node.policy.access.TestPolicy;
 import io.rhizome.node.policy.quorum.PolicyRecoveryPort;
 import io.rhizome.node.policy.quorum.PolicyService;
+import io.rhizome.node.policy.revocations.RevocationSet;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -95,7 +96,11 @@ class AccessGuardTest {
                         (epoch, force, newerFrom) ->
                             CompletableFuture.failedFuture(
                                 new UnsupportedOperationException("nobody recovers here"))),
-                    () -> false))
+                    () -> false,
+                    () -> RevocationSet.EMPTY,
+                    CompletableFuture::completedFuture,
+                    (proposal, replace) -> CompletableFuture.completedFuture(null),
+                    proposal -> CompletableFuture.completedFuture(List.of())))
             .intercept(
                 new AccessGuard(
                     new PortAuthenticator(access, true),

@@ -9,15 +9,22 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.DecisionServiceGrpc;
 import io.rhizome.mesh.v1.ExchangeDecisionsRequest;
 import io.rhizome.mesh.v1.ExchangeDecisionsResponse;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.CallingPeer;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.models.decisions.Decision;
 import io.rhizome.node.models.decisions.DecisionExchange;
+import io.rhizome.node.models.decisions.Decisions;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +51,13 @@ public final class DecisionsFeature implements Feature {
 
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  private final DecisionsContext node;
+  private final Decisions decisions;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final PolicyEnrolledMembers enrolled;
+  private final PeerCalls peers;
+  private final LinkProfiles links;
+  private final NodeRuntime runtime;
   private final RoundDriver driver;
   private final Set<Decision> changed = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean stepWaits = new AtomicBoolean();
@@ -58,18 +71,32 @@ public final class DecisionsFeature implements Feature {
   private final DecisionExchange exchange;
   private long farNanos;
 
-  public DecisionsFeature(DecisionsContext node) {
-    this.node = node;
-    exchange = new DecisionExchange(node.id(), node.decisions().register(), new PolicyRules());
-    driver = node.shutdown().add(node.runtime().rounds("decisions", new Rounds()));
+  public DecisionsFeature(
+      NodeId self,
+      Decisions decisions,
+      Membership membership,
+      KnownMembers members,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      LinkProfiles links,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.decisions = decisions;
+    this.membership = membership;
+    this.members = members;
+    this.enrolled = enrolled;
+    this.peers = peers;
+    this.links = links;
+    this.runtime = runtime;
+    exchange = new DecisionExchange(self, decisions.register(), new PolicyRules());
+    driver = shutdown.add(runtime.rounds("decisions", new Rounds()));
     farNanos = nanos();
-    node.decisions().setHeard(this::whenHeard);
-    node.decisions()
-        .onChange(
-            decision -> {
-              changed.add(decision);
-              requestStep();
-            });
+    decisions.setHeard(this::whenHeard);
+    decisions.onChange(
+        decision -> {
+          changed.add(decision);
+          requestStep();
+        });
   }
 
   @Override
@@ -79,12 +106,12 @@ public final class DecisionsFeature implements Feature {
 
   @Override
   public void start() {
-    node.membership().onChange(view -> requestStep());
+    membership.onChange(view -> requestStep());
     requestStep();
   }
 
   private long nanos() {
-    return node.runtime().nanos();
+    return runtime.nanos();
   }
 
   private void requestStep() {
@@ -95,7 +122,7 @@ public final class DecisionsFeature implements Feature {
 
   private CompletableFuture<Void> whenHeard() {
     MembershipView known = handled;
-    boolean current = known != null && known.version() == node.membership().get().version();
+    boolean current = known != null && known.version() == membership.get().version();
     if (current && heard.isDone()) {
       return DONE;
     }
@@ -108,12 +135,12 @@ public final class DecisionsFeature implements Feature {
                 })
             .thenCompose(stepped -> heard)
             .exceptionally(tooManyWait -> null);
-    return node.runtime().completeOnTimeout(answered, null, HEARING_LIMIT);
+    return runtime.completeOnTimeout(answered, null, HEARING_LIMIT);
   }
 
   private void step() {
     stepWaits.set(false);
-    MembershipView view = node.membership().get();
+    MembershipView view = membership.get();
     MembershipView known = handled;
     if (known == null || known.version() != view.version()) {
       exchange.onView(nanos(), view);
@@ -121,7 +148,7 @@ public final class DecisionsFeature implements Feature {
     List<Decision> news = List.copyOf(changed);
     news.forEach(changed::remove);
     exchange.onChange(nanos(), news);
-    node.decisions().register().makeRoom(this::heldNames);
+    decisions.register().makeRoom(this::heldNames);
     if (!exchange.isAsking()) {
       heard.complete(null);
     } else if (heard.isDone()) {
@@ -133,7 +160,7 @@ public final class DecisionsFeature implements Feature {
   }
 
   private Set<String> heldNames() {
-    return node.members().all().stream()
+    return members.all().stream()
         .flatMap(member -> member.models().stream())
         .map(Residency::model)
         .collect(Collectors.toSet());
@@ -141,7 +168,7 @@ public final class DecisionsFeature implements Feature {
 
   private void call(DecisionExchange.Call call) {
     var unused =
-        node.peers()
+        peers
             .call(
                 call.peer(),
                 DecisionServiceGrpc.getExchangeMethod(),
@@ -164,7 +191,7 @@ public final class DecisionsFeature implements Feature {
   }
 
   private boolean seesFarMembers() {
-    return !node.membership().far().fetched().members().isEmpty();
+    return !membership.far().fetched().members().isEmpty();
   }
 
   private final class Rounds implements RoundDriver.Rounds {
@@ -196,23 +223,23 @@ public final class DecisionsFeature implements Feature {
   private final class PolicyRules implements DecisionExchange.Rules {
     @Override
     public String siteOf(NodeId member) {
-      return node.enrolled().labels(member).getOrDefault("site", "");
+      return enrolled.labels(member).getOrDefault("site", "");
     }
 
     @Override
     public boolean isLeaf(String site) {
-      return node.links().prices().isLeaf(site);
+      return links.prices().isLeaf(site);
     }
 
     @Override
     public NodeRights rights(NodeId member) {
-      Roster.Entry limited = node.enrolled().current().limited(member);
+      Roster.Entry limited = enrolled.current().limited(member);
       return limited == null ? NodeRights.ALL : limited.rights();
     }
 
     @Override
     public long stepLimit() {
-      return node.runtime().wallMillis() / 1_000;
+      return runtime.wallMillis() / 1_000;
     }
   }
 
@@ -225,7 +252,7 @@ public final class DecisionsFeature implements Feature {
       var unused =
           driver
               .submit(() -> exchange.answer(caller, request))
-              .thenCompose(answer -> node.decisions().saved().thenApply(done -> answer))
+              .thenCompose(answer -> decisions.saved().thenApply(done -> answer))
               .whenComplete(
                   (answer, failure) -> {
                     if (failure == null) {

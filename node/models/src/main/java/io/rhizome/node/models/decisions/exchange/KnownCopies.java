@@ -3,8 +3,12 @@ package io.rhizome.node.models.decisions.exchange;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.members.EngineResidency;
+import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.members.Sighting;
+import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.Copies;
 import io.rhizome.node.models.decisions.Copies.Copy;
 import io.rhizome.node.models.previous.PreviousHolders;
@@ -17,7 +21,10 @@ import java.util.function.Supplier;
 
 /** Lists the copies that this node knows of, by model. Thread-safe; does not block. */
 final class KnownCopies implements Supplier<Map<String, Copies>> {
-  private final VersionsContext node;
+  private final ThisNode self;
+  private final Models models;
+  private final Membership membership;
+  private final KnownMembers members;
   private final Predicate<String> hasStandbys;
   private List<Holder> holders = List.of();
   private Map<String, Copies> byModel = Map.of();
@@ -30,8 +37,16 @@ final class KnownCopies implements Supplier<Map<String, Copies>> {
       boolean paused,
       boolean silent) {}
 
-  KnownCopies(VersionsContext node, Predicate<String> hasStandbys) {
-    this.node = node;
+  KnownCopies(
+      ThisNode self,
+      Models models,
+      Membership membership,
+      KnownMembers members,
+      Predicate<String> hasStandbys) {
+    this.self = self;
+    this.models = models;
+    this.membership = membership;
+    this.members = members;
     this.hasStandbys = hasStandbys;
   }
 
@@ -52,12 +67,12 @@ final class KnownCopies implements Supplier<Map<String, Copies>> {
   }
 
   private List<Holder> listHolders() {
-    MembershipView view = node.membership().get();
-    String ownSite = node.advertisement().labels().getOrDefault("site", "");
+    MembershipView view = membership.get();
+    String ownSite = self.site();
     List<Holder> all = new ArrayList<>();
-    all.add(new Holder(node.models().resident(), Copies.Where.HERE, true, false, false));
-    for (Sighting last : node.members().sightings().current().values()) {
-      if (!last.id().equals(node.id())) {
+    all.add(new Holder(models.resident(), Copies.Where.HERE, true, false, false));
+    for (Sighting last : members.sightings().current().values()) {
+      if (!last.id().equals(self.id())) {
         Map<String, String> labels = last.state().labels();
         Copies.Where where =
             labels.getOrDefault("site", "").equals(ownSite)
@@ -65,7 +80,7 @@ final class KnownCopies implements Supplier<Map<String, Copies>> {
                 : Copies.Where.OTHER_SITE;
         boolean paused = labels.containsKey("paused");
         if (last.presence().isPresent()) {
-          boolean silent = PreviousHolders.isSilent(last.id(), view, node.members().far());
+          boolean silent = PreviousHolders.isSilent(last.id(), view, members.far());
           all.add(new Holder(last.state().models(), where, true, paused, silent));
         }
         all.add(new Holder(last.modelsAway(), where, false, paused, false));

@@ -4,12 +4,20 @@ package io.rhizome.node.models.decisions.exchange;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
+import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
+import io.rhizome.node.mesh.members.KnownMembers;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.models.ModelActs;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.Copies;
+import io.rhizome.node.models.decisions.Decisions;
 import io.rhizome.node.models.decisions.NameVersions;
+import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.placement.PlacementFeature;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.vectors.VectorsFeature;
@@ -48,7 +56,14 @@ public final class VersionsFeature implements Feature {
   /** The most models that are reported as down. */
   private static final int MAX_DOWN = 64;
 
-  private final VersionsContext node;
+  private final ThisNode self;
+  private final Decisions decisions;
+  private final Models models;
+  private final ModelNames names;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final LinkProfiles links;
+  private final NodeRuntime runtime;
   private final PlacementFeature placement;
   private final VectorsFeature vectors;
   private final KnownCopies copies;
@@ -69,34 +84,51 @@ public final class VersionsFeature implements Feature {
   /** The time since which a site is behind, and the latest attempt to end that. */
   private record Lag(long sinceNanos, long retryNanos, CompletableFuture<?> fetch) {}
 
-  public VersionsFeature(VersionsContext node, PlacementFeature placement, VectorsFeature vectors) {
+  public VersionsFeature(
+      ThisNode self,
+      Decisions decisions,
+      Models models,
+      ModelNames names,
+      PlacementFeature placement,
+      VectorsFeature vectors,
+      Membership membership,
+      KnownMembers members,
+      LinkProfiles links,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown) {
+    this.self = self;
+    this.decisions = decisions;
+    this.models = models;
+    this.names = names;
+    this.membership = membership;
+    this.members = members;
+    this.links = links;
+    this.runtime = runtime;
     this.vectors = vectors;
-    this.node = node;
     this.placement = placement;
-    copies = new KnownCopies(node, placement::hasStandbys);
-    versions = new NameVersions(node.decisions().register(), copies, node.runtime()::nanos);
+    copies = new KnownCopies(self, models, membership, members, placement::hasStandbys);
+    versions = new NameVersions(decisions.register(), copies, runtime::nanos);
     versions.checkVectorsBy(vectors::mayDiffer);
     versions.findAliasesBy(vectors::aliasesOf);
-    driver = node.shutdown().add(node.runtime().rounds("versions", new Rounds()));
-    node.names().decideBy(versions, node.decisions()::heard);
-    node.models().setActs(new Acts());
+    driver = shutdown.add(runtime.rounds("versions", new Rounds()));
+    names.decideBy(versions, decisions::heard);
+    models.setActs(new Acts());
     placement.onRulesChange(
         () -> {
           driver.execute(copies::onPolicyChange);
           requestStep();
         });
-    node.decisions()
-        .onChange(
-            decision -> {
-              decisionsChanged.set(true);
-              requestStep();
-            });
+    decisions.onChange(
+        decision -> {
+          decisionsChanged.set(true);
+          requestStep();
+        });
   }
 
   @Override
   public void start() {
     started = true;
-    node.membership().onChange(view -> requestStep());
+    membership.onChange(view -> requestStep());
     requestStep();
   }
 
@@ -113,7 +145,7 @@ public final class VersionsFeature implements Feature {
     boolean decided = decisionsChanged.getAndSet(false);
     if (decided || now != seen || waitsForTime) {
       seen = now;
-      boolean heard = node.decisions().heard().isDone();
+      boolean heard = decisions.heard().isDone();
       waitsForTime = versions.update(heard) || !heard;
     }
     if (decided) {
@@ -124,14 +156,14 @@ public final class VersionsFeature implements Feature {
   }
 
   private void catchUp() {
-    long nowNanos = node.runtime().nanos();
+    long nowNanos = runtime.nanos();
     Set<String> behind = new HashSet<>();
-    for (Residency held : node.models().resident()) {
+    for (Residency held : models.resident()) {
       String model = held.model();
       if (held.state().isServed()
           && held.version() == versions.used(model)
           && versions.isSiteBehind(model)
-          && !node.names().isSetByPolicy(model)) {
+          && !names.isSetByPolicy(model)) {
         behind.add(model);
         Lag lag =
             lags.computeIfAbsent(
@@ -149,18 +181,16 @@ public final class VersionsFeature implements Feature {
   private boolean mayFetch(String model) {
     long version = versions.decided(model);
     return placement.obstacleToLoad(model).isEmpty()
-        && node.membership().get().members().values().stream()
+        && membership.get().members().values().stream()
             .filter(member -> member.status().usable())
-            .filter(
-                member ->
-                    member.id().equals(node.id()) || !node.links().to(member.id()).isMetered())
+            .filter(member -> member.id().equals(self.id()) || !links.to(member.id()).isMetered())
             .flatMap(member -> member.state().models().stream())
             .anyMatch(held -> held.model().equals(model) && held.version() == version);
   }
 
   /** The new copy is pinned if an operator had pinned the old one. */
   private CompletableFuture<?> fetch(Residency old) {
-    Models models = node.models();
+
     Digest id = Digest.parse(old.manifest());
     long version = versions.decided(old.model());
     CompletableFuture<?> load =
@@ -177,13 +207,13 @@ public final class VersionsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    long nowNanos = node.runtime().nanos();
+    long nowNanos = runtime.nanos();
     return Stream.concat(
             lags.entrySet().stream()
                 .filter(lag -> nowNanos - lag.getValue().sinceNanos() >= PATIENCE_NANOS)
                 .map(lag -> problem(lag.getKey())),
-            versions.withoutHolder(!node.members().far().mayExist()).stream()
-                .filter(model -> !node.names().isSetByPolicy(model))
+            versions.withoutHolder(!members.far().mayExist()).stream()
+                .filter(model -> !names.isSetByPolicy(model))
                 .limit(MAX_DOWN)
                 .map(this::downProblem))
         .toList();
@@ -214,7 +244,7 @@ public final class VersionsFeature implements Feature {
     long version = versions.decided(model);
     return ProblemKind.VERSION_BEHIND.of(
         model,
-        node.advertisement().labels().getOrDefault("site", ""),
+        self.site(),
         "this site answers with version %d of %s, because it lacks version %d"
             .formatted(versions.used(model), model, version),
         "run `rhizome model load %s --version %d --on %s`, or bring the version by a bundle"
@@ -230,13 +260,13 @@ public final class VersionsFeature implements Feature {
     @Override
     public void onPushed(String model, long version) {
       versions.onPushed(model, version);
-      node.decisions().saved().join();
+      decisions.saved().join();
     }
 
     @Override
     public void onLoaded(String model, long version) {
       Optional<NameVersions.KeptName> kept = versions.onLoaded(model, version);
-      node.decisions().saved().join();
+      decisions.saved().join();
       if (kept.isPresent()) {
         throw new CompletionException(
             new ModelException(
@@ -280,9 +310,7 @@ public final class VersionsFeature implements Feature {
       decisionsChanged.set(true);
       requestStep();
       return moved
-          ? node.decisions()
-              .saved()
-              .thenApplyAsync(saved -> true, node.runtime().delayed(SPREAD_TIME))
+          ? decisions.saved().thenApplyAsync(saved -> true, runtime.delayed(SPREAD_TIME))
           : CompletableFuture.completedFuture(false);
     }
 

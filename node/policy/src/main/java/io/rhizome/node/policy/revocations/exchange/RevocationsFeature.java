@@ -13,16 +13,21 @@ import io.rhizome.mesh.v1.SwapRevocationsResponse;
 import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.base.runtime.ShutdownSequence;
+import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.gossip.ExchangePartners;
 import io.rhizome.node.mesh.gossip.ExchangeSchedule;
+import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.revocations.RevocationSet;
 import io.rhizome.node.policy.revocations.Revocations;
 import io.rhizome.node.policy.revocations.RevokingStore;
@@ -30,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,7 +64,15 @@ public final class RevocationsFeature implements Feature {
           RevocationSet.MAX_BYTES,
           "let API keys expire in place of deleting them; beyond the limit, a deletion needs a majority and may be lost in a recovery");
 
-  private final RevocationsContext node;
+  private final NodeId self;
+  private final Revocations revocations;
+  private final Membership membership;
+  private final PolicyEnrolledMembers enrolled;
+  private final PeerCalls peers;
+  private final LinkProfiles links;
+  private final NodeRuntime runtime;
+  private final ShutdownSequence shutdown;
+  private final Executor blocking;
   private final RevokingStore policy;
   private final ExchangeSchedule schedule = new ExchangeSchedule();
   private final PolicyGaps gaps = new PolicyGaps();
@@ -72,25 +86,44 @@ public final class RevocationsFeature implements Feature {
   private long commitNanos;
   private long commitPauseNanos;
 
-  public RevocationsFeature(RevocationsContext node, RevokingStore policy, Epochs epochs) {
-    this.node = node;
+  public RevocationsFeature(
+      NodeId self,
+      Revocations revocations,
+      RevokingStore policy,
+      Epochs epochs,
+      Membership membership,
+      PolicyEnrolledMembers enrolled,
+      PeerCalls peers,
+      LinkProfiles links,
+      NodeRuntime runtime,
+      ShutdownSequence shutdown,
+      Executor blocking) {
+    this.self = self;
+    this.revocations = revocations;
+    this.membership = membership;
+    this.enrolled = enrolled;
+    this.peers = peers;
+    this.links = links;
+    this.runtime = runtime;
+    this.shutdown = shutdown;
+    this.blocking = blocking;
     this.policy = policy;
-    service = new RevocationService(node.revocations(), epochs, schedule::onAgreed);
-    driver = node.shutdown().add(node.runtime().rounds("revocations", new Rounds()));
+    service = new RevocationService(revocations, epochs, schedule::onAgreed);
+    driver = shutdown.add(runtime.rounds("revocations", new Rounds()));
     commitNanos = nanos();
   }
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(service).blockingOn(node.blocking()));
+    return List.of(PeerService.of(service).blockingOn(blocking));
   }
 
   @Override
   public void start() {
     driver.execute(() -> leafDigest = service.index().digest(RevocationIndex.LEAF_BUCKETS));
-    node.revocations().onGrowth(source -> driver.execute(() -> onGrowth(source)));
-    node.membership().onChange(this::onView);
-    onView(node.membership().get());
+    revocations.onGrowth(source -> driver.execute(() -> onGrowth(source)));
+    membership.onChange(this::onView);
+    onView(membership.get());
     Runnable stop =
         PolicyWatcher.ofKinds(
             policy,
@@ -99,15 +132,15 @@ public final class RevocationsFeature implements Feature {
                     || kind.equals(EnrollmentKind.REVOKED.text())
                     || kind.equals(EnrollmentKind.MESH_KEY.text()),
             changed -> driver.execute(this::findGaps));
-    node.shutdown().add(stop::run);
+    shutdown.add(stop::run);
   }
 
   private long nanos() {
-    return node.runtime().nanos();
+    return runtime.nanos();
   }
 
   private ExchangePartners partners(MembershipView view) {
-    return new ExchangePartners(view, node.links().prices()::isLeaf, member -> true);
+    return new ExchangePartners(view, links.prices()::isLeaf, member -> true);
   }
 
   private void onView(MembershipView view) {
@@ -116,12 +149,12 @@ public final class RevocationsFeature implements Feature {
   }
 
   private void onGrowth(Revocations.Source source) {
-    ExchangePartners choice = partners(node.membership().get());
+    ExchangePartners choice = partners(membership.get());
     long digest = service.index().digest(RevocationIndex.LEAF_BUCKETS);
     // The two ends of an exchange take different times, so that one call serves both.
     long delayNanos =
         source == Revocations.Source.POLICY
-            ? node.runtime().entropy().nextLong(FEED_TIME.toNanos(), 2 * FEED_TIME.toNanos())
+            ? runtime.entropy().nextLong(FEED_TIME.toNanos(), 2 * FEED_TIME.toNanos())
             : 0;
     for (NodeId peer : choice.audience()) {
       if (digest != leafDigest || bucketsFor(choice, peer) == RevocationIndex.ALL_BUCKETS) {
@@ -134,13 +167,13 @@ public final class RevocationsFeature implements Feature {
   }
 
   private long bucketsFor(ExchangePartners choice, NodeId peer) {
-    return choice.isAtLeaf(peer) || choice.isAtLeaf(node.id())
+    return choice.isAtLeaf(peer) || choice.isAtLeaf(self)
         ? RevocationIndex.LEAF_BUCKETS
         : RevocationIndex.ALL_BUCKETS;
   }
 
   private void findGaps() {
-    gaps.onChange(nanos(), node.revocations().current(), policy.image());
+    gaps.onChange(nanos(), revocations.current(), policy.image());
     commitDue = true;
     driver.wake();
   }
@@ -149,7 +182,7 @@ public final class RevocationsFeature implements Feature {
     for (NodeId peer : schedule.takeDue(nanos())) {
       var unused =
           new RevocationExchange(service, new RemotePeer(peer))
-              .run(bucketsFor(partners(node.membership().get()), peer))
+              .run(bucketsFor(partners(membership.get()), peer))
               .whenComplete((done, failure) -> onExchangeEnd(peer, failure));
     }
   }
@@ -184,11 +217,11 @@ public final class RevocationsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    String self = node.enrolled().name(node.id()).orElse(node.id().shortName());
-    List<Problem> problems = new ArrayList<>(gaps.problems(nanos(), self));
+    String name = enrolled.name(self).orElse(self.shortName());
+    List<Problem> problems = new ArrayList<>(gaps.problems(nanos(), name));
     // All nodes have about the same revocations, so the leader reports for them.
     LIMIT
-        .checkOwn("revocations", node.revocations().current().bytes())
+        .checkOwn("revocations", revocations.current().bytes())
         .filter(near -> policy.status().role() == PolicyStatus.Role.LEADER)
         .ifPresent(problems::add);
     return problems;
@@ -237,9 +270,9 @@ public final class RevocationsFeature implements Feature {
     }
 
     private <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
-      return node.peers()
+      return peers
           .call(peer, method, request, PeerCalls.within(CALL_TIMEOUT))
-          .thenApplyAsync(answer -> answer, node.blocking());
+          .thenApplyAsync(answer -> answer, blocking);
     }
   }
 }
