@@ -13,10 +13,11 @@ TEST_ANNOTATION = re.compile(r"^\s*@(\w*Test|TestFactory|Property|Example|Nested
 
 
 def modules(parent: Path = Path()) -> Iterator[Path]:
-    """Yields a Maven module and all modules below it."""
+    """Yields a Maven module and all modules below it, including those that a profile adds."""
     yield parent
-    for module in ElementTree.parse(parent / "pom.xml").findall("{*}modules/{*}module"):
-        yield from modules(parent / str(module.text))
+    names = {str(module.text) for module in ElementTree.parse(parent / "pom.xml").findall(".//{*}modules/{*}module")}
+    for name in sorted(names):
+        yield from modules(parent / name)
 
 
 def reported_cases(plugin: str, since: float) -> Iterator[ElementTree.Element]:
