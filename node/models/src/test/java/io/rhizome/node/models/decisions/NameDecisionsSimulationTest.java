@@ -16,9 +16,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Plays random orders of operators' acts and of faults on an office and a ship. */
+@Tag("slow")
 class NameDecisionsSimulationTest {
   private static final int SEEDS = 2_000;
   private static final int SEEDS_WITH_ENGINES = 1_000;

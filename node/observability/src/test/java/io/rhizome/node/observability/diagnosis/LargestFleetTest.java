@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each proposal passes the voters' limits. Its proof is a copy of a real one, and so has a real
  * size.
  */
+@Tag("slow")
 final class LargestFleetTest {
   private static final int NODES = 5_000;
   private static final int SITES = 2_000;

@@ -32,10 +32,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What ship-1 takes from voters and peers, and what it refuses. */
+@Tag("slow")
 final class FarAdmissionsTest {
   private SignedFleet fleet;
   private SignedMesh mesh;

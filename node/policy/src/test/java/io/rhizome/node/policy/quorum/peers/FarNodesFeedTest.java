@@ -66,10 +66,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The follower on ship-1 of a protected mesh, and its voter. */
+@Tag("slow")
 final class FarNodesFeedTest {
   private static final ResourceKey KEY = new ResourceKey("ApiKey", "k");
 

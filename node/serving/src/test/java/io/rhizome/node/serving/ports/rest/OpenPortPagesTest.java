@@ -11,11 +11,14 @@ import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.PortAuthenticator;
 import io.rhizome.node.policy.access.TestPolicy;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,8 +61,22 @@ final class OpenPortPagesTest {
           "GET / HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n%s\r\n\r\n"
               .formatted(host, String.join("\r\n", headers));
       socket.getOutputStream().write(request.getBytes(UTF_8));
-      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+      return readResponse(socket.getInputStream());
     }
+  }
+
+  /** Stops at the end of the body, because the server closes the connection only seconds later. */
+  private static String readResponse(InputStream in) throws IOException {
+    StringBuilder head = new StringBuilder();
+    while (head.indexOf("\r\n\r\n") < 0) {
+      int next = in.read();
+      assertThat(next).as("the byte after '%s'", head).isNotNegative();
+      head.append((char) next);
+    }
+    Matcher length = Pattern.compile("(?i)content-length: (\\d+)").matcher(head);
+    byte[] body =
+        length.find() ? in.readNBytes(Integer.parseInt(length.group(1))) : in.readAllBytes();
+    return head + new String(body, UTF_8);
   }
 
   @Test
