@@ -100,6 +100,7 @@
     <test.only.totals>true</test.only.totals>
     <storm.seeds>2</storm.seeds>
     <storm.minutes>4</storm.minutes>
+    <storm.nice>false</storm.nice>
     <test.nightly>false</test.nightly>
     <!-- JVMs that run the unit tests of a module. -->
     <test.forks>2</test.forks>
@@ -107,6 +108,8 @@
     <test.jvm.flags>-Xmx768m</test.jvm.flags>
     <!-- Test runs are too short for the optimizing compiler: they take half the processor time without. -->
     <test.jvm.quick>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jvm.quick>
+    <!-- Verifying bytecode slows the start of each JVM of unit tests. Nodes and integration tests still verify it. -->
+    <test.jvm.unverified>-XX:-PrintWarnings -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.unverified>
     <test.jvm.permissions />
     <test.jvm.system />
     <!-- The phases of the two steps that run the launcher, to prepare the class archive. -->
@@ -677,7 +680,7 @@
             <disable>${test.only.totals}</disable>
           </statelessTestsetInfoReporter>
           <runOrder>alphabetical</runOrder>
-          <argLine>${test.jvm.quick} ${test.jvm.permissions} ${test.jvm.system} ${test.jvm.flags}</argLine>
+          <argLine>${test.jvm.quick} ${test.jvm.unverified} ${test.jvm.permissions} ${test.jvm.system} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
@@ -839,10 +842,6 @@
       <!-- Compiles the product and nothing else, without the code checks: for a first run, which
            changes no code. deploy/build-if-needed uses it; `mvn -Pfull verify` checks everything. -->
       <id>product</id>
-      <modules>
-        <module>integration-tests/storm</module>
-        <module>integration-tests/benchmarks</module>
-      </modules>
       <properties>
         <!-- Apart from the checked ones: else Maven would take these for up to date, and not check. -->
         <classes.directory>unchecked-classes</classes.directory>
@@ -861,6 +860,14 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Adds the storms and the benchmarks to any build: deploy/storm and deploy/bench. -->
+      <id>rigs</id>
+      <modules>
+        <module>integration-tests/storm</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
     </profile>
     <profile>
       <!-- The formatter that runs on 17 does not run on 25; the one that does formats otherwise. -->

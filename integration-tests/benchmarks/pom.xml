@@ -116,6 +116,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- These simulations run long enough to gain from the optimizing compiler. -->
+          <argLine>${test.jvm.quick} -XX:TieredStopAtLevel=4 ${test.jvm.unverified} ${test.jvm.permissions} ${test.jvm.system} ${test.jvm.flags}</argLine>
           <environmentVariables>
             <!-- A test loads ONNX Runtime without a node, which would turn its usage data off. -->
             <ORT_DISABLE_TELEMETRY>1</ORT_DISABLE_TELEMETRY>

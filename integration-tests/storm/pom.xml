@@ -82,6 +82,7 @@
           <systemPropertyVariables>
             <storm.seeds>${storm.seeds}</storm.seeds>
             <storm.minutes>${storm.minutes}</storm.minutes>
+            <storm.nice>${storm.nice}</storm.nice>
           </systemPropertyVariables>
         </configuration>
         <executions>
@@ -96,27 +97,16 @@
     </plugins>
   </build>
 
-  <!-- Storms take every core, so they wait for the tests of real processes, which have time limits. -->
   <profiles>
     <profile>
+      <!-- Storms run beside the tests of real processes, in the processor time that those leave. -->
       <id>full</id>
-      <dependencies>
-        <dependency>
-          <groupId>io.rhizome</groupId>
-          <artifactId>rhizome-benchmarks</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
+      <properties>
+        <storm.nice>true</storm.nice>
+      </properties>
     </profile>
     <profile>
+      <!-- Some tests of the night need the whole machine, so the storms wait for them. -->
       <id>nightly</id>
       <dependencies>
         <dependency>

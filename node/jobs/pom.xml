@@ -14,6 +14,8 @@
   <name>Rhizome node: jobs</name>
 
   <properties>
+    <!-- The tests of Ignite's clusters mostly wait. -->
+    <test.forks>3</test.forks>
     <!-- Ignite reads and writes memory below the JDK's classes. -->
     <test.jvm.flags>-Xmx768m ${ignite.opens}</test.jvm.flags>
   </properties>

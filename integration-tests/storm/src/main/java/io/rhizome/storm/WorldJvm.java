@@ -41,6 +41,9 @@ public final class WorldJvm {
 
   public static final String NEEDS = "storms need JDK 17 on Unix";
 
+  /** Lets storms run beside tests that have time limits. Virtual time does not notice it. */
+  private static final boolean LOWEST_PRIORITY = Boolean.getBoolean("storm.nice");
+
   private static final Path CHECKOUT = checkout();
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
   static final Path TOOLS = CHECKOUT.resolve("integration-tests/storm/target/lib");
@@ -215,6 +218,9 @@ public final class WorldJvm {
     Path directory = newDirectory();
     Path agent = writeAgent(directory.resolve("agent.jar"));
     List<String> command = new ArrayList<>(Cores.launcher());
+    if (LOWEST_PRIORITY) {
+      command.addAll(List.of("nice", "-n", "19"));
+    }
     command.add(JAVA);
     command.addAll(FLAGS);
     if (System.getenv("STORM_JAVA_OPTS") != null) {
