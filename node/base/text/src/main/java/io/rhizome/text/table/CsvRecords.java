@@ -31,10 +31,20 @@ public final class CsvRecords implements Closeable {
       Pattern.compile("\"?sep=(.)\"?[\r\n]", Pattern.CASE_INSENSITIVE);
   private static final Pattern WHITE_SPACE = Pattern.compile("\\s+");
 
+  private static final CsvFactory CSV =
+      CsvFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxStringLength(SavedText.MAX_ROW_CHARACTERS).build())
+          .enable(CsvParser.Feature.TRIM_SPACES)
+          .build();
+
   private final String name;
   private final boolean spaced;
   private final CsvParser csv;
   private long line;
+
+  /** The cell count of the last record, which the next one probably has too. */
+  private int width;
 
   /** Reads the text; {@code name} is the file's name in messages. */
   public CsvRecords(String name, Reader text, char separator) throws IOException {
@@ -42,16 +52,8 @@ public final class CsvRecords implements Closeable {
   }
 
   CsvRecords(String name, Reader text, char separator, boolean quoted) throws IOException {
-    CsvFactory factory =
-        CsvFactory.builder()
-            .streamReadConstraints(
-                StreamReadConstraints.builder()
-                    .maxStringLength(SavedText.MAX_ROW_CHARACTERS)
-                    .build())
-            .enable(CsvParser.Feature.TRIM_SPACES)
-            .build();
     this.name = name;
-    this.csv = factory.createParser(text);
+    this.csv = CSV.createParser(text);
     this.spaced = separator == SPACES;
     CsvSchema schema =
         CsvSchema.emptySchema().withColumnSeparator(spaced ? NO_SEPARATOR : separator);
@@ -68,8 +70,9 @@ public final class CsvRecords implements Closeable {
 
   /** Returns the cells of the next record, or null at the end. */
   public @Nullable List<String> next() throws IOException {
-    List<String> cells = new ArrayList<>();
+    List<String> cells = new ArrayList<>(width);
     long characters = 0;
+    boolean hasText = false;
     try {
       for (JsonToken token = csv.nextToken(); token != null; token = csv.nextToken()) {
         if (token == JsonToken.START_ARRAY) {
@@ -77,12 +80,19 @@ public final class CsvRecords implements Closeable {
           cells.clear();
           characters = 0;
         } else if (token == JsonToken.VALUE_STRING) {
-          cells.add(csv.getText().replace("\r\n", "\n").replace('\r', '\n').strip());
-          characters += 1 + csv.getTextLength();
+          String cell = csv.getText();
+          characters += 1 + cell.length();
+          if (cell.indexOf('\r') >= 0) {
+            cell = cell.replace("\r\n", "\n").replace('\r', '\n');
+          }
+          cell = cell.strip();
+          cells.add(cell);
+          hasText |= !cell.isEmpty();
           if (characters > SavedText.MAX_ROW_CHARACTERS) {
             throw malformed("it is too long");
           }
-        } else if (cells.stream().anyMatch(cell -> !cell.isEmpty())) {
+        } else if (hasText) {
+          width = cells.size();
           return spaced ? List.of(WHITE_SPACE.split(cells.get(0), -1)) : cells;
         }
       }

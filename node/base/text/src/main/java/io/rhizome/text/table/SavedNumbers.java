@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.text.table;
 
+import com.fasterxml.jackson.core.io.NumberInput;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
 import java.util.regex.Pattern;
@@ -20,11 +21,25 @@ public final class SavedNumbers {
 
   private final String file;
   private final char separator;
-  private @Nullable String provesPoint;
-  private @Nullable String provesComma;
+  private boolean provesPoint;
+  private boolean provesComma;
+
+  /** True once a cell was observed whose mark may be decimal or separate thousands. */
+  private boolean hasUnclear;
 
   /** A cell that was read with a decimal point without proof. */
   private @Nullable String assumedPoint;
+
+  /** The ways in which a cell can be read. */
+  private enum Form {
+    /** Digits without a mark. */
+    WHOLE,
+    POINT,
+    COMMA,
+    /** A number in both forms, such as {@code 1.234}. */
+    UNCLEAR,
+    NO_NUMBER
+  }
 
   /** Prepares for a file whose cells are divided by the separator. */
   public SavedNumbers(String file, char separator) {
@@ -40,39 +55,62 @@ public final class SavedNumbers {
 
   /** Returns whether the text is a number in either form. */
   public static boolean isNumber(String cell) {
-    return isPlain(cell)
-        || WITH_POINT.matcher(cell).matches()
-        || WITH_COMMA.matcher(cell).matches();
+    return formOf(cell) != Form.NO_NUMBER;
   }
 
-  /**
-   * Returns true for digits with at most one point that cannot separate thousands. Most cells are
-   * such, and matching millions of them against the patterns takes seconds.
-   */
-  private static boolean isPlain(String cell) {
-    int point = cell.indexOf('.');
-    for (int i = 0; i < cell.length(); i++) {
-      if (i != point && (cell.charAt(i) < '0' || cell.charAt(i) > '9')) {
-        return false;
-      }
-    }
-    return point < 0 ? !cell.isEmpty() : point > 0 && cell.length() - point != ".000".length();
-  }
-
-  /** Learns from a cell which form the file uses. Ignores a cell that is no number. */
-  public void observe(String cell) {
-    if (cell.indexOf('.') < 0 && cell.indexOf(',') < 0) {
-      return;
-    }
-    if (isPlain(cell)) {
-      provesPoint = cell;
-      return;
+  private static Form formOf(String cell) {
+    Form simple = simpleFormOf(cell);
+    if (simple != null) {
+      return simple;
     }
     boolean point = WITH_POINT.matcher(cell).matches();
     if (point != WITH_COMMA.matcher(cell).matches()) {
-      provesPoint = point ? cell : provesPoint;
-      provesComma = point ? provesComma : cell;
+      return point ? Form.POINT : Form.COMMA;
     }
+    if (!point) {
+      return Form.NO_NUMBER;
+    }
+    return cell.contains(".") || cell.contains(",") ? Form.UNCLEAR : Form.WHOLE;
+  }
+
+  /**
+   * Returns the form of digits with at most a minus and one mark between them, and null for any
+   * other cell. Most cells are such, and matching millions of them against the patterns takes
+   * seconds.
+   */
+  private static @Nullable Form simpleFormOf(String cell) {
+    int first = cell.startsWith("-") ? 1 : 0;
+    int mark = -1;
+    for (int i = first; i < cell.length(); i++) {
+      char next = cell.charAt(i);
+      if (next < '0' || next > '9') {
+        if ((next != '.' && next != ',') || mark >= 0 || i == first) {
+          return null;
+        }
+        mark = i;
+      }
+    }
+    if (mark < 0) {
+      return cell.length() > first ? Form.WHOLE : null;
+    }
+    if (cell.length() - mark == ".000".length() && mark - first <= 3 && cell.charAt(first) != '0') {
+      return Form.UNCLEAR;
+    }
+    return cell.charAt(mark) == '.' ? Form.POINT : Form.COMMA;
+  }
+
+  /** Learns from a cell which form the file uses. Returns false if the cell is no number. */
+  public boolean observe(String cell) {
+    Form form = formOf(cell);
+    provesPoint |= form == Form.POINT;
+    provesComma |= form == Form.COMMA;
+    hasUnclear |= form == Form.UNCLEAR;
+    return form != Form.NO_NUMBER;
+  }
+
+  /** Returns true if {@link #parse} surely takes each number that was observed. */
+  public boolean areAllClear() {
+    return !hasUnclear || provesPoint != provesComma;
   }
 
   /**
@@ -82,7 +120,7 @@ public final class SavedNumbers {
    * @throws ConfigException if the cell is no number, or the file does not tell which one
    */
   public double parse(String cell, long line, String what) {
-    return Double.parseDouble(toPlain(cell, line, what));
+    return NumberInput.parseDouble(toPlain(cell, line, what), /* useFastParser= */ true);
   }
 
   /**
@@ -90,10 +128,11 @@ public final class SavedNumbers {
    * reader that has only one pass observes each cell just before this call.
    */
   public String toPlain(String cell, long line, String what) {
-    if (isPlain(cell)) {
+    Form simple = simpleFormOf(cell);
+    if (simple == Form.WHOLE || simple == Form.POINT) {
       return cell;
     }
-    if (assumedPoint != null && provesComma != null) {
+    if (assumedPoint != null && provesComma) {
       throw refusal(
           line,
           what,
@@ -101,24 +140,21 @@ public final class SavedNumbers {
           "has a decimal comma, so %s above it is unclear; save the file with a decimal point"
               .formatted(Excerpt.of(assumedPoint)));
     }
-    boolean point = WITH_POINT.matcher(cell).matches();
-    boolean comma = WITH_COMMA.matcher(cell).matches();
-    if (!point && !comma) {
+    Form form = simple == null ? formOf(cell) : simple;
+    if (form == Form.NO_NUMBER) {
       throw refusal(line, what, cell, "is not a number; write one such as 12.5");
     }
-    if (point && comma && (cell.contains(".") || cell.contains(","))) {
-      point = usesPoint(cell, line, what);
-    }
-    String plain = GROUPING.matcher(cell).replaceAll("").replace('−', '-');
+    boolean point = form == Form.UNCLEAR ? usesPoint(cell, line, what) : form != Form.COMMA;
+    String plain = simple == null ? GROUPING.matcher(cell).replaceAll("").replace('−', '-') : cell;
     return point ? plain.replace(",", "") : plain.replace(".", "").replace(',', '.');
   }
 
   private boolean usesPoint(String cell, long line, String what) {
-    if ((provesPoint == null) != (provesComma == null)) {
-      return provesPoint != null;
+    if (provesPoint != provesComma) {
+      return provesPoint;
     }
     // Programs that write decimal commas separate cells with semicolons, and never with commas.
-    if (provesPoint == null && (separator == ',' || (separator != ';' && cell.contains(".")))) {
+    if (!provesPoint && (separator == ',' || (separator != ';' && cell.contains(".")))) {
       assumedPoint = cell;
       return true;
     }
@@ -136,6 +172,10 @@ public final class SavedNumbers {
 
   /** Returns whether a cell stands for a missing number. */
   public static boolean isMissing(String cell) {
-    return MISSING.matcher(cell).matches();
+    return cell.isEmpty() || (endsInLetter(cell) && MISSING.matcher(cell).matches());
+  }
+
+  private static boolean endsInLetter(String cell) {
+    return Character.isLetter(cell.charAt(cell.length() - 1));
   }
 }

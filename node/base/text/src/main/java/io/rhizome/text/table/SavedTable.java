@@ -48,6 +48,9 @@ public final class SavedTable {
       if (at <= line || (columns > 1 && record.equals(cells))) {
         return null;
       }
+      if (record.size() == columns) {
+        return new Row(at, record);
+      }
       if (record.stream().skip(columns).anyMatch(cell -> !cell.isEmpty())) {
         throw new ConfigException(
             "%s:%d: has %d cells, but the header has %d; put a text that holds %s into quotes"
