@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.api.json;
 
+import com.google.common.base.Utf8;
 import com.google.common.primitives.Bytes;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.CallMemory;
@@ -9,11 +10,14 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.TextReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.SequenceInputStream;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Splits streamed text into lines of UTF-8, buffering at most one line. Not thread-safe.
+ * Splits streamed text into lines of UTF-8, buffering at most one line. Only UTF-16 is decoded,
+ * because that takes several times as long as the splitting. Not thread-safe.
  *
  * @param <E> an additional exception that the consumer may throw
  */
@@ -30,6 +34,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   private static final int MIN_READ_BYTES = 7;
 
   private static final byte[] NOTHING = {};
+  private static final byte[] UTF_8_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
   private final LineConsumer<E> line;
   private final SizeLimit limit;
@@ -38,10 +43,21 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   private final Received received = new Received();
   private final TextReader text = new TextReader(received);
   private final char[] block = new char[BLOCK_CHARACTERS];
+  private Encoding encoding = Encoding.UNKNOWN;
+
+  /** True if the open line has a control character, or a character outside ASCII. */
+  private boolean needsCheck;
+
   private byte previous;
   private byte[] bytes = NOTHING;
   private int length;
   private int number = 1;
+
+  private enum Encoding {
+    UNKNOWN,
+    UTF_8,
+    UTF_16
+  }
 
   /**
    * A consumer of non-blank lines.
@@ -69,6 +85,11 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
       return count - pos;
     }
 
+    boolean startsWith(byte... mark) {
+      return remaining() >= mark.length
+          && Arrays.equals(buf, pos, pos + mark.length, mark, 0, mark.length);
+    }
+
     /** Keeps the reader from reading ahead, so that it passes on all that it has taken. */
     @Override
     public synchronized int available() {
@@ -93,10 +114,29 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   /** Consumes the next part of the text. */
   public void feed(byte[] part) throws MalformedException, RefusedException, E {
+    if (encoding == Encoding.UTF_8) {
+      split(part);
+      return;
+    }
     received.add(part);
+    if (encoding == Encoding.UNKNOWN && received.remaining() >= UTF_8_MARK.length) {
+      readMark();
+    }
     while (received.remaining() >= MIN_READ_BYTES) {
       decodeBlock();
     }
+  }
+
+  /** Tells the encoding by the byte order mark, and splits the first bytes if they are UTF-8. */
+  private void readMark() throws MalformedException, RefusedException, E {
+    if (received.startsWith((byte) 0xfe, (byte) 0xff)
+        || received.startsWith((byte) 0xff, (byte) 0xfe)) {
+      encoding = Encoding.UTF_16;
+      return;
+    }
+    encoding = Encoding.UTF_8;
+    var unused = received.skip(received.startsWith(UTF_8_MARK) ? UTF_8_MARK.length : 0);
+    split(received.readAllBytes());
   }
 
   /** Returns false at the end of the text. */
@@ -116,15 +156,21 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   private void split(byte[] part) throws MalformedException, RefusedException, E {
     int start = 0;
     for (int i = 0; i < part.length; i++) {
-      if (part[i] == '\n' || part[i] == '\r') {
-        if (part[i] == '\r' || previous != '\r') {
-          keep(part, start, i);
-          endLine();
-        }
-        start = i + 1;
+      // Bytes outside ASCII are negative.
+      if (part[i] > '\r') {
+        continue;
       }
-      previous = part[i];
+      if (part[i] != '\n' && part[i] != '\r') {
+        needsCheck = true;
+        continue;
+      }
+      if (part[i] == '\r' || (i == 0 ? previous : part[i - 1]) != '\r') {
+        keep(part, start, i);
+        endLine();
+      }
+      start = i + 1;
     }
+    previous = part.length == 0 ? previous : part[part.length - 1];
     keep(part, start, part.length);
   }
 
@@ -152,7 +198,10 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   /** Ends the text. The last line needs no terminator. */
   public void end() throws MalformedException, RefusedException, E {
-    boolean more = true;
+    if (encoding == Encoding.UNKNOWN) {
+      readMark();
+    }
+    boolean more = encoding == Encoding.UTF_16;
     while (more) {
       more = decodeBlock();
     }
@@ -170,6 +219,10 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     }
     length = 0;
     try {
+      if (needsCheck) {
+        requireText(whole);
+        needsCheck = false;
+      }
       if (!blank(whole)) {
         line.accept(number, whole);
       }
@@ -180,6 +233,21 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     }
     hold.awaitClient(0);
     number++;
+  }
+
+  /** Lets {@link TextReader} word the fault of a line that is not text. */
+  private void requireText(byte[] whole) throws MalformedException {
+    if (Utf8.isWellFormed(whole) && !Bytes.contains(whole, (byte) 0)) {
+      return;
+    }
+    try (TextReader marked =
+        new TextReader(
+            new SequenceInputStream(
+                new ByteArrayInputStream(UTF_8_MARK), new ByteArrayInputStream(whole)))) {
+      marked.transferTo(Writer.nullWriter());
+    } catch (IOException e) {
+      throw new MalformedException("line %d %s".formatted(number, e.getMessage()), e);
+    }
   }
 
   private boolean blank(byte[] line) {
