@@ -7,6 +7,7 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -51,7 +52,8 @@ final class BatchTrial {
       throws InferenceException {
     Map<String, String> parameters = resident.manifest().parameters();
     Optional<Batching> ruledOut =
-        Batching.forbiddenBy(parameters).or(() -> obstacle(resident).map(Batching::off));
+        Batching.forbiddenBy(parameters)
+            .or(() -> obstacle(resident).map(why -> untested(resident, why)));
     if (ruledOut.isPresent()) {
       return ruledOut.get();
     }
@@ -61,19 +63,28 @@ final class BatchTrial {
             fastestRows(resident, work, new StopSignal(unwanted)),
             Batching.allowedRows(parameters));
     if (rows == 1 && !resident.steps().runsInParts()) {
-      return Batching.off(NO_GAIN);
+      return untested(resident, NO_GAIN);
     }
     try {
       new RowTrial(resident, work, clocks.stopAfter(ROW_TRIAL_LIMIT_NANOS, unwanted))
           .run(rows, BatchTrial::typicalSize);
     } catch (RowTrial.NotShownException e) {
-      return Batching.off(String.valueOf(e.getMessage()));
+      String why = String.valueOf(e.getMessage());
+      return e.isDisproved ? Batching.off(why) : untested(resident, why);
     } catch (InferenceException | RuntimeException | OutOfMemoryError e) {
       // The model has passed its warm-up, so it can still serve each request alone.
       return Batching.off("the self-test of joined rows failed: " + e.getMessage());
     }
     return new Batching(
         rows, true, rows == 1 ? NO_GAIN : "test rows got the same answers joined as alone");
+  }
+
+  /**
+   * Returns the decision for a model about which the trial says nothing. The rows of a converted
+   * model of tables are still independent: it has only steps that score each row by itself.
+   */
+  private static Batching untested(ResidentModel resident, String reason) {
+    return new Batching(1, TableSchema.isIn(resident.manifest()), reason);
   }
 
   /** Returns the largest worthwhile batch size, or 1 if batching does not help. */

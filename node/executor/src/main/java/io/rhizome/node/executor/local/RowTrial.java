@@ -93,8 +93,16 @@ final class RowTrial {
   static final class NotShownException extends Exception {
     private static final long serialVersionUID = 1L;
 
+    /** True if rows were seen to affect each other. Otherwise the trial has shown nothing. */
+    final boolean isDisproved;
+
     NotShownException(String reason) {
+      this(reason, false);
+    }
+
+    NotShownException(String reason, boolean isDisproved) {
       super(reason);
+      this.isDisproved = isDisproved;
     }
   }
 
@@ -252,7 +260,8 @@ final class RowTrial {
       throws NotShownException {
     if (!Rounding.agree(one, other, allowed)) {
       throw new NotShownException(
-          "output '%s' depends on the other rows of a call, or is random".formatted(one.name()));
+          "output '%s' depends on the other rows of a call, or is random".formatted(one.name()),
+          /* isDisproved= */ true);
     }
   }
 
