@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The result of one item.
@@ -16,7 +20,7 @@ public record ItemResult(int item, Kind kind, byte[] value) {
   /** The largest response that is stored inline in the site's store. */
   public static final int MAX_INLINE_BYTES = 16 * 1024;
 
-  private static final int MAX_ERROR_CHARACTERS = 1_000;
+  private static final int MAX_ERROR_BYTES = 1_000;
 
   /** The meaning of a result's value. */
   public enum Kind {
@@ -25,7 +29,14 @@ public record ItemResult(int item, Kind kind, byte[] value) {
     /** An error message in UTF-8. */
     ERROR(1),
     /** The SHA-256 of an encoded {@code ModelInferResponse} that is stored in the journal. */
-    STORED(2);
+    STORED(2),
+    /**
+     * The SHA-256 of a pack in the journal: {@link SliceResults} with the answers of this item and
+     * of others. Only a job with blocks of several items has packs.
+     */
+    PACKED(3);
+
+    private static final List<Kind> ALL = List.of(values());
 
     private final int code;
 
@@ -38,7 +49,7 @@ public record ItemResult(int item, Kind kind, byte[] value) {
     }
 
     static Kind of(int code) {
-      for (Kind kind : values()) {
+      for (Kind kind : ALL) {
         if (kind.code == code) {
           return kind;
         }
@@ -49,8 +60,14 @@ public record ItemResult(int item, Kind kind, byte[] value) {
 
   /** Creates a failed result. Truncates a long message. */
   public static ItemResult error(int item, String why) {
-    String bounded = why.substring(0, Math.min(why.length(), MAX_ERROR_CHARACTERS));
-    return new ItemResult(item, Kind.ERROR, bounded.getBytes(StandardCharsets.UTF_8));
+    ByteBuffer bounded = ByteBuffer.allocate(MAX_ERROR_BYTES);
+    // An encoder stops before the first character that does not fit.
+    var unused =
+        StandardCharsets.UTF_8
+            .newEncoder()
+            .onMalformedInput(CodingErrorAction.REPLACE)
+            .encode(CharBuffer.wrap(why), bounded, true);
+    return new ItemResult(item, Kind.ERROR, Arrays.copyOf(bounded.array(), bounded.position()));
   }
 
   /** Returns the message of a failed result. */

@@ -12,12 +12,23 @@ import java.util.Optional;
 /**
  * An accepted job. Its items are numbered from 0. Immutable.
  *
+ * <p>A <em>block</em> is a run of items that may become one request, and a <em>slice</em> is a run
+ * of blocks that a node claims together. Most jobs, and all of releases before 0.7, have blocks of
+ * one item.
+ *
  * @param spec the client's specification
- * @param items the item count, 1 to {@value #MAX_ITEMS}
+ * @param items the item count, at least 1
  * @param submittedMillis the time of acceptance, in Unix milliseconds
+ * @param blockItems the items of each block but the last
  */
-public record Job(JobSpec spec, int items, long submittedMillis) {
-  public static final int MAX_ITEMS = 1_000_000;
+public record Job(JobSpec spec, int items, long submittedMillis, int blockItems) {
+  /** Every node keeps some bytes of each block in memory. */
+  public static final int MAX_BLOCKS = 1_000_000;
+
+  /** Even the errors of a whole slice of such blocks fit one record of the store's log. */
+  public static final int MAX_BLOCK_ITEMS = 256;
+
+  public static final int MAX_ITEMS = MAX_BLOCKS * MAX_BLOCK_ITEMS;
 
   /**
    * The order in which jobs get a site: by priority, then by the time to finish by, then by age.
@@ -34,29 +45,55 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
    */
   private static final int TIMED = 0x40;
 
-  private static final int MIN_SLICE_ITEMS = 6;
-  private static final int MAX_SLICE_ITEMS = 16;
+  /**
+   * Set in that code if the size of a block follows. Releases before 0.7 cannot read such a job.
+   */
+  private static final int IN_BLOCKS = 0x20;
+
+  private static final int MIN_SLICE_BLOCKS = 6;
+  public static final int MAX_SLICE_BLOCKS = 16;
+
+  /** A job of so many blocks has a hundred slices. */
+  public static final int MANY_BLOCKS = 100 * MIN_SLICE_BLOCKS;
 
   public Job {
-    if (items < 1 || items > MAX_ITEMS) {
+    if (blockItems < 1 || blockItems > MAX_BLOCK_ITEMS) {
       throw new IllegalArgumentException(
-          "items: a job has 1 to " + MAX_ITEMS + ", not " + items + "; split it");
+          "a block has 1 to " + MAX_BLOCK_ITEMS + " items, not " + blockItems);
     }
+    if (items < 1 || items > MAX_BLOCKS * blockItems) {
+      throw new IllegalArgumentException(
+          "items: a job has 1 to " + MAX_BLOCKS * blockItems + ", not " + items + "; split it");
+    }
+  }
+
+  /** Creates a job whose items each run alone. */
+  public Job(JobSpec spec, int items, long submittedMillis) {
+    this(spec, items, submittedMillis, 1);
   }
 
   public JobId id() {
     return spec.id();
   }
 
+  public int blocks() {
+    return (items + blockItems - 1) / blockItems;
+  }
+
   /**
-   * Returns the slice size: a thousandth of the items, within bounds. If all nodes of a site crash,
-   * claimed slices run again, and they should be under 1% of the job. A small job cannot meet that
-   * goal with any slice size, so it uses the largest.
+   * Returns the slice size: a thousandth of the blocks, within bounds. If all nodes of a site
+   * crash, claimed slices run again, and they should be under 1% of the job. A small job cannot
+   * meet that goal with any slice size, so it uses the largest.
    */
+  public int sliceBlocks() {
+    return blocks() < MANY_BLOCKS
+        ? MAX_SLICE_BLOCKS
+        : Math.max(MIN_SLICE_BLOCKS, Math.min(MAX_SLICE_BLOCKS, blocks() / 1_000));
+  }
+
+  /** Returns the items of each slice but the last. */
   public int sliceItems() {
-    return items < 100 * MIN_SLICE_ITEMS
-        ? MAX_SLICE_ITEMS
-        : Math.max(MIN_SLICE_ITEMS, Math.min(MAX_SLICE_ITEMS, items / 1_000));
+    return sliceBlocks() * blockItems;
   }
 
   /** Returns the number of slices. */
@@ -89,7 +126,10 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     out.writeUTF(spec.source().region());
     out.writeUTF(spec.source().site());
     Optional<Instant> finishBy = spec.placement().finishBy();
-    out.writeByte(spec.placement().objective().code() | (finishBy.isPresent() ? TIMED : 0));
+    out.writeByte(
+        spec.placement().objective().code()
+            | (finishBy.isPresent() ? TIMED : 0)
+            | (blockItems > 1 ? IN_BLOCKS : 0));
     if (finishBy.isPresent()) {
       out.writeLong(finishBy.get().toEpochMilli());
     }
@@ -97,6 +137,9 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     out.writeBoolean(spec.placement().mains());
     out.writeInt(items);
     out.writeLong(submittedMillis);
+    if (blockItems > 1) {
+      out.writeInt(blockItems);
+    }
   }
 
   /**
@@ -105,22 +148,21 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
    * @throws IllegalArgumentException if a value is invalid
    */
   public static Job read(DataInput in) throws IOException {
+    JobId id = new JobId(in.readUTF());
+    String tenant = in.readUTF();
+    String model = in.readUTF();
+    long version = in.readLong();
+    int priority = in.readByte();
+    Duration expires = Duration.ofSeconds(in.readLong());
+    JobSource source = new JobSource(in.readUTF(), in.readUTF());
+    int code = in.readByte();
     JobSpec spec =
-        new JobSpec(
-            new JobId(in.readUTF()),
-            in.readUTF(),
-            in.readUTF(),
-            in.readLong(),
-            in.readByte(),
-            Duration.ofSeconds(in.readLong()),
-            new JobSource(in.readUTF(), in.readUTF()),
-            placement(in));
-    return new Job(spec, in.readInt(), in.readLong());
+        new JobSpec(id, tenant, model, version, priority, expires, source, placement(code, in));
+    return new Job(spec, in.readInt(), in.readLong(), (code & IN_BLOCKS) == 0 ? 1 : in.readInt());
   }
 
-  private static JobPlacement placement(DataInput in) throws IOException {
-    int code = in.readByte();
-    JobPlacement.Objective objective = JobPlacement.Objective.of(code & ~TIMED);
+  private static JobPlacement placement(int code, DataInput in) throws IOException {
+    JobPlacement.Objective objective = JobPlacement.Objective.of(code & ~(TIMED | IN_BLOCKS));
     Optional<Instant> finishBy =
         (code & TIMED) == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(in.readLong()));
     String window = in.readUTF();

@@ -47,7 +47,8 @@ public interface Jobs {
   JobStatus status(JobId id) throws JobException;
 
   /**
-   * Returns existing results in item order. A large result is returned alone, to bound memory.
+   * Returns existing results in item order. To bound memory, a large result is returned alone, and
+   * others may end early, at the latest after {@link ResultPages#PAGE_BYTES}.
    *
    * @param first the index of the first item
    * @param limit the number of items to scan, including those without a result
@@ -55,9 +56,10 @@ public interface Jobs {
   List<ItemResult> results(JobId id, int first, int limit) throws JobException;
 
   /**
-   * Returns up to {@code most} leading bytes of an item, or none if this node cannot read it now.
+   * Returns up to {@code most} leading bytes of each of 1 to {@code count} items from {@code first}
+   * on. Returns no item if this node cannot read them now.
    */
-  byte[] itemStart(JobId id, int item, int most);
+  List<byte[]> itemStarts(JobId id, int first, int count, int most);
 
   /** Cancels the items that have not run. Existing results are kept. */
   JobStatus cancel(JobId id) throws JobException;
@@ -75,6 +77,9 @@ public interface Jobs {
      *     job exceeds a limit
      */
     void add(byte[] item) throws JobException;
+
+    /** Writes the added items, so that {@link #uploaded} counts them. Fails like {@link #add}. */
+    default void flush() throws JobException {}
 
     /**
      * Completes the submission. The job is accepted once a majority of the site has forced it to

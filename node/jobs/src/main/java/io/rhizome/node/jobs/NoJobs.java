@@ -47,8 +47,8 @@ public final class NoJobs implements Jobs {
   }
 
   @Override
-  public byte[] itemStart(JobId id, int item, int most) {
-    return new byte[0];
+  public List<byte[]> itemStarts(JobId id, int first, int count, int most) {
+    return List.of();
   }
 
   @Override

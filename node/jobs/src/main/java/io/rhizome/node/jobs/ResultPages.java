@@ -8,7 +8,13 @@ import java.util.List;
  * result is a page of its own. Blocks. Not thread-safe.
  */
 public final class ResultPages {
-  private static final int PAGE_ITEMS = 64;
+  /** A page of small results ends with the one that reaches this size. */
+  public static final int PAGE_BYTES = 1 << 20;
+
+  private static final int PAGE_ITEMS = Job.MAX_SLICE_BLOCKS * Job.MAX_BLOCK_ITEMS;
+
+  /** Finding an item takes a scan of its slice, so the starts of some more are read with it. */
+  private static final int STARTS_PER_SCAN = 64;
 
   /** Twice the size of a large response, which may be copied from a peer. */
   private static final long LARGE_BYTES = 32 << 20;
@@ -21,6 +27,8 @@ public final class ResultPages {
   private int wanted = 1;
   private boolean begun;
   private boolean large;
+  private List<byte[]> starts = List.of();
+  private int firstStart;
 
   /**
    * Reads the results of the items [first, end).
@@ -44,12 +52,16 @@ public final class ResultPages {
    * seen.
    */
   public long mostBytes() {
-    return begun && !large ? (long) PAGE_ITEMS * ItemResult.MAX_INLINE_BYTES : LARGE_BYTES;
+    return begun && !large ? PAGE_BYTES + ItemResult.MAX_INLINE_BYTES : LARGE_BYTES;
   }
 
   /** Returns up to {@code most} leading bytes of a result's input item. */
   public byte[] itemStart(ItemResult result, int most) {
-    return jobs.itemStart(job, result.item(), most);
+    if (result.item() < firstStart || result.item() >= firstStart + starts.size()) {
+      firstStart = result.item();
+      starts = jobs.itemStarts(job, firstStart, STARTS_PER_SCAN, most);
+    }
+    return starts.isEmpty() ? new byte[0] : starts.get(result.item() - firstStart);
   }
 
   /** Returns up to {@value #PAGE_ITEMS} results. A page may be empty before the end. */

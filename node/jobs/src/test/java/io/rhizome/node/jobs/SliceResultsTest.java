@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class SliceResultsTest {
@@ -36,5 +37,23 @@ final class SliceResultsTest {
             .isInstanceOf(IllegalArgumentException.class);
       }
     }
+  }
+
+  @Test
+  void theResultsOfABlockStoreTheirCommonStartOnce() {
+    List<ItemResult> results =
+        IntStream.range(0, 100)
+            .mapToObj(i -> ItemResult.error(i, "x".repeat(500) + (i / 2) + "y".repeat(i % 3)))
+            .toList();
+
+    byte[] stored = SliceResults.encode(results);
+
+    assertThat(stored).hasSizeLessThan(2_500);
+    assertThat(SliceResults.decode(stored)).isEqualTo(results);
+  }
+
+  @Test
+  void aLongErrorIsCutBetweenCharacters() {
+    assertThat(ItemResult.error(0, "€".repeat(1_000)).error()).isEqualTo("€".repeat(333));
   }
 }

@@ -83,9 +83,14 @@ public final class Truncation {
     }
   }
 
+  /** Removes the mark and the limit. */
+  public static void unmark(ModelInferResponse.Builder response) {
+    response.removeParameters(MARK).removeParameters(LIMIT);
+  }
+
   /** Returns the rows that were cut. */
   public static SortedSet<Integer> of(ModelInferResponse response) {
-    return parse(markOf(response));
+    return response.containsParameters(MARK) ? parse(markOf(response)) : new TreeSet<>();
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.batch;
 
+import com.google.protobuf.ByteString;
 import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
@@ -9,6 +10,7 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.jobs.Usage;
+import io.rhizome.node.jobs.block.Row;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.serving.api.json.BatchLine;
@@ -19,6 +21,7 @@ import io.rhizome.v1.JobSite;
 import io.rhizome.v1.ListJobsResponse;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +111,40 @@ public final class JobMessages {
     return list.build();
   }
 
+  /** Converts a page, with one message for each run of answers that have common fields. */
+  static List<JobResult> blocks(ResultPages pages, List<ItemResult> page) {
+    List<JobResult> messages = new ArrayList<>();
+    for (int next = 0; next < page.size(); ) {
+      ItemResult first = page.get(next++);
+      JobResult.Builder message = result(pages, first).toBuilder();
+      ByteString common = first.failed() ? null : rowOf(first).common();
+      for (; common != null && next < page.size(); next++) {
+        ItemResult later = page.get(next);
+        Row row =
+            later.failed() || later.item() != page.get(next - 1).item() + 1 ? null : rowOf(later);
+        if (row == null || !row.common().equals(common)) {
+          break;
+        }
+        message.addFollowing(row.ownResponse());
+      }
+      messages.add(message.build());
+    }
+    return messages;
+  }
+
+  private static Row rowOf(ItemResult answer) {
+    try {
+      return Row.ofResponse(answer.value());
+    } catch (IOException e) {
+      throw malformed(answer, e);
+    }
+  }
+
+  private static IllegalStateException malformed(ItemResult result, IOException cause) {
+    return new IllegalStateException(
+        "the result of item " + result.item() + " is malformed", cause);
+  }
+
   /** Converts an item's result. The id of a failed item is read from {@code pages}. */
   public static JobResult result(ResultPages pages, ItemResult result) {
     JobResult.Builder message = JobResult.newBuilder().setItem(result.item());
@@ -122,7 +159,7 @@ public final class JobMessages {
     try {
       return message.setAnswer(RawMessages.inferResponse(result.value())).build();
     } catch (IOException e) {
-      throw new IllegalStateException("the result of item " + result.item() + " is malformed", e);
+      throw malformed(result, e);
     }
   }
 }

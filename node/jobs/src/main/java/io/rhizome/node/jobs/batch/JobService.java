@@ -142,7 +142,8 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
     }
     var results = (ServerCallStreamObserver<JobResult>) observer;
     results.setOnReadyHandler(
-        new ResultSender(pages, results, jobs.resultMemory(), timers.get(), blocking));
+        new ResultSender(
+            pages, request.getInBlocks(), results, jobs.resultMemory(), timers.get(), blocking));
   }
 
   @Override

@@ -115,6 +115,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
     then(
         () -> {
           unpacker.unpack(taken, lines::feed);
+          begun().flush();
           if (from != null) {
             requestMore(from);
           }

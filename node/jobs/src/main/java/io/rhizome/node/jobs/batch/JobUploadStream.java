@@ -11,6 +11,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.access.Caller;
 import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobItems;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class JobUploadStream implements StreamObserver<byte[]> {
   private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** The target size of a batch, estimated from the size of the last item. */
+  /** The target size of a batch, estimated from the size of the last message. */
   private static final int AHEAD_BYTES = 256 * 1024;
 
   private static final int MAX_AHEAD = 32;
@@ -38,6 +39,11 @@ final class JobUploadStream implements StreamObserver<byte[]> {
       SubmitJobRequest.SPEC_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   private static final int ITEM_TAG =
       SubmitJobRequest.ITEM_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+  private static final int ITEMS_TAG =
+      SubmitJobRequest.ITEMS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int LISTED_ITEM_TAG =
+      JobItems.ITEMS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   private final TenantJobs jobs;
   private final Caller caller;
@@ -95,19 +101,33 @@ final class JobUploadStream implements StreamObserver<byte[]> {
     byte[] part = {};
     int partTag = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag != SPEC_TAG && tag != ITEM_TAG) {
+      if (tag != SPEC_TAG && tag != ITEM_TAG && tag != ITEMS_TAG) {
         in.skipField(tag);
       } else if (partTag == 0) {
         partTag = tag;
         part = in.readByteArray();
       } else {
-        throw invalid("a message must have one spec or one item, not several");
+        throw invalid("a message must have one spec, one item or one list of items, not several");
       }
     }
     switch (partTag) {
       case SPEC_TAG -> begin(parseSpec(part));
       case ITEM_TAG -> begun().add(part);
+      case ITEMS_TAG -> addAll(begun(), part);
       default -> throw invalid("a message must have a spec or an item");
+    }
+    begun().flush();
+  }
+
+  private static void addAll(TenantJobs.Submission submission, byte[] items)
+      throws IOException, JobException {
+    CodedInputStream in = CodedInputStream.newInstance(items);
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag == LISTED_ITEM_TAG) {
+        submission.add(in.readByteArray());
+      } else {
+        in.skipField(tag);
+      }
     }
   }
 

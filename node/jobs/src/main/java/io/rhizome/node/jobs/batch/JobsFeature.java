@@ -17,6 +17,7 @@ import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.NoJobs;
+import io.rhizome.node.jobs.block.BlockLimit;
 import io.rhizome.node.jobs.cluster.IgniteSite;
 import io.rhizome.node.jobs.cluster.IsolatedIgnite;
 import io.rhizome.node.jobs.cluster.SiteNode;
@@ -259,7 +260,12 @@ public final class JobsFeature implements Feature, ClientRoutes {
     this.runner =
         new JobRunner(context, market::run, withinRights.and(conditions).and(offloader).and(kept));
     this.reconciler = new JournalReconciler(context, runner, timer);
-    SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
+    SiteJobs.Limits most =
+        new SiteJobs.Limits(
+            config.request().maxBytes(),
+            JOB_BYTES,
+            // Release 0.6 cannot read a job in blocks.
+            spec -> enrolled.isUpgradeFinished() ? BlockLimit.of(served, spec) : BlockLimit.SINGLE);
     Jobs jobs =
         enabled
             ? new SiteJobs(

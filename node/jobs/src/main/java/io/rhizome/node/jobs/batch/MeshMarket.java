@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.GetQuoteResponse;
 import io.rhizome.mesh.v1.JobQuoteServiceGrpc;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.jobs.block.Block;
 import io.rhizome.node.jobs.plan.Tariff;
 import io.rhizome.node.jobs.site.ItemRunner;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
@@ -178,6 +179,7 @@ final class MeshMarket implements Market {
   private CompletableFuture<Outcome> runMeasured(Job job, byte[] item, int tries) {
     long begun = nanoClock.getAsLong();
     int itemBytes = item.length;
+    int count = Block.sizeOf(item);
     return items
         .run(job, item, tries)
         .thenApply(
@@ -189,7 +191,7 @@ final class MeshMarket implements Market {
               samples.add(
                   survey(job.spec()).key().model(),
                   answered.site(),
-                  ItemMeter.sample(answered, itemBytes));
+                  ItemMeter.sample(answered, itemBytes).scaledTo(itemBytes / count));
               return answered;
             });
   }

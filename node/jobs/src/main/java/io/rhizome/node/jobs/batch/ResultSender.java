@@ -20,6 +20,7 @@ final class ResultSender implements Runnable {
 
   private final ResultPages pages;
   private final ServerCallStreamObserver<JobResult> out;
+  private final boolean inBlocks;
   private final Timers timers;
   private final Executor blocking;
   private final InFlightBytes.Hold memory;
@@ -29,11 +30,13 @@ final class ResultSender implements Runnable {
   /** Creates a sender that reserves memory from {@code inFlight}. */
   ResultSender(
       ResultPages pages,
+      boolean inBlocks,
       ServerCallStreamObserver<JobResult> out,
       InFlightBytes inFlight,
       Timers timers,
       Executor blocking) {
     this.pages = pages;
+    this.inBlocks = inBlocks;
     this.out = out;
     this.timers = timers;
     this.blocking = blocking;
@@ -90,8 +93,10 @@ final class ResultSender implements Runnable {
     long bytes = page.stream().mapToLong(result -> result.value().length).sum();
     memory.shrink(pageBytes - bytes);
     pageBytes = bytes;
-    for (ItemResult result : page) {
-      out.onNext(JobMessages.result(pages, result));
+    if (inBlocks) {
+      JobMessages.blocks(pages, page).forEach(out::onNext);
+    } else {
+      page.forEach(result -> out.onNext(JobMessages.result(pages, result)));
     }
     memory.awaitClient(bytes);
     if (pages.ended()) {

@@ -100,6 +100,11 @@ public final class TenantJobs {
       upload.add(item);
     }
 
+    /** See {@link Jobs.Upload#flush}. */
+    public void flush() throws JobException {
+      upload.flush();
+    }
+
     /** See {@link Jobs.Upload#accept}. */
     public JobStatus accept() throws JobException {
       place.check();

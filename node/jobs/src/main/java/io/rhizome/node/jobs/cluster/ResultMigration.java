@@ -158,6 +158,11 @@ final class ResultMigration {
       throws IOException, JobException {
     Job job = entry.job();
     JobStore.Entry stored = to.job(job.id()).orElse(entry);
+    if (stored.job().blockItems() != job.blockItems()) {
+      // Both sides of a partition accepted the job, and cut it differently. Its items run again.
+      skip(in);
+      return 0;
+    }
     List<SliceState> states = to.slices(job);
     int slices = 0;
     for (int number = in.readInt(); number != END_OF_JOB; number = in.readInt()) {

@@ -5,8 +5,10 @@ import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.store.Digest;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -38,11 +40,11 @@ public final class JobUploads {
 
   /** Returns the number of complete items received so far. */
   public int itemCount(JobId id, String tenant) throws IOException {
-    if (!has(id, tenant)) {
+    // The upload may still be written, so it is only read here.
+    try (FileChannel channel = FileChannel.open(file(id, tenant))) {
+      return ItemsFile.scan(channel, end -> {});
+    } catch (NoSuchFileException e) {
       return 0;
-    }
-    try (ItemsFile items = open(id, tenant)) {
-      return items.items();
     }
   }
 

@@ -324,7 +324,7 @@ public final class Journal {
 
   /** Starts receiving a job from a peer. */
   public IncomingJob receive(JournalEntry entry) throws IOException, JobException {
-    room.require(entry.job().items(), entry.bytes());
+    room.require(entry.job().blocks(), entry.bytes());
     Path source = Files.createTempFile(Files.createDirectories(incoming), "job-", "");
     return new IncomingJob(entry, source, FileChannel.open(source, READ, WRITE));
   }
@@ -347,7 +347,7 @@ public final class Journal {
       if (channel.position() + items.remaining() > entry.bytes()) {
         throw new IOException("job " + entry.job().id() + ": more bytes than its slices have");
       }
-      growth.add(items.remaining(), entry.job().items());
+      growth.add(items.remaining(), entry.job().blocks());
       FilePieces.write(channel, items);
     }
 
@@ -462,13 +462,21 @@ public final class Journal {
     }
   }
 
-  /** Returns up to {@code most} leading bytes of an item. */
-  public byte[] itemStart(JournalEntry entry, int item, int most) throws IOException {
-    Slice slice = entry.job().sliceOf(item);
+  /** Returns up to {@code most} leading bytes of up to {@code count} items of one slice. */
+  public List<byte[]> itemStarts(JournalEntry entry, int first, int count, int most)
+      throws IOException {
+    Slice slice = entry.job().sliceOf(first);
     long begin = entry.begin(slice.number());
     long end = entry.slices().get(slice.number()).end();
     try (SliceItems items = new SliceItems(open(entry.job()), begin, end)) {
-      return items.start(item - slice.first(), most);
+      for (int item = slice.first(); item < first; item++) {
+        var unused = items.nextStart(0);
+      }
+      List<byte[]> starts = new ArrayList<>();
+      while (starts.size() < Math.min(count, slice.first() + slice.count() - first)) {
+        starts.add(items.nextStart(most));
+      }
+      return starts;
     }
   }
 

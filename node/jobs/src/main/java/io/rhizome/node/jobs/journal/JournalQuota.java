@@ -18,12 +18,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class JournalQuota {
   /**
-   * The overhead charged per job and per item. Every node keeps each job and slice in memory until
+   * The overhead charged per job and per block. Every node keeps each job and slice in memory until
    * it expires, which takes about a sixtieth of the charge.
    */
   static final long JOB_BYTES = 256 * 1024;
 
-  static final long ITEM_BYTES = 512;
+  static final long BLOCK_BYTES = 512;
 
   private final long maxBytes;
   private final DiskReserve reserve;
@@ -43,28 +43,28 @@ public final class JournalQuota {
   }
 
   void onAdded(JournalEntry entry) {
-    jobs.addAndGet(counted(entry.job().items(), entry.bytes()));
+    jobs.addAndGet(counted(entry.job().blocks(), entry.bytes()));
   }
 
   void onRemoved(JournalEntry entry) {
-    jobs.addAndGet(-counted(entry.job().items(), entry.bytes()));
+    jobs.addAndGet(-counted(entry.job().blocks(), entry.bytes()));
   }
 
-  private static long counted(int items, long bytes) {
-    return JOB_BYTES + items * ITEM_BYTES + bytes;
+  private static long counted(int blocks, long bytes) {
+    return JOB_BYTES + blocks * BLOCK_BYTES + bytes;
   }
 
   /**
    * Throws if one more job does not fit.
    *
-   * @param items the item count known so far
+   * @param blocks the block count known so far
    * @param bytes the bytes still to be written
    */
-  public void require(int items, long bytes) throws JobException {
+  public void require(int blocks, long bytes) throws JobException {
     long wanted;
     try {
       reserve.require(bytes);
-      wanted = jobs.get() + counted(items, bytes) + incomingBytes();
+      wanted = jobs.get() + counted(blocks, bytes) + incomingBytes();
     } catch (IOException e) {
       throw JobException.diskFull(e);
     }
@@ -111,10 +111,10 @@ public final class JournalQuota {
     private long unchecked;
 
     /** Throws if the additional bytes do not fit. */
-    public void add(int bytes, int items) throws JobException {
+    public void add(int bytes, int blocks) throws JobException {
       unchecked += bytes;
       if (unchecked >= STEP_BYTES) {
-        require(items, unchecked);
+        require(blocks, unchecked);
         unchecked = 0;
       }
     }

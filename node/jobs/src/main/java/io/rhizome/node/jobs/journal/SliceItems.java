@@ -38,12 +38,13 @@ public final class SliceItems implements AutoCloseable {
     return item;
   }
 
-  /** Skips {@code skipped} items and returns up to {@code most} leading bytes of the next. */
-  byte[] start(int skipped, int most) throws IOException {
-    for (int i = 0; i < skipped; i++) {
-      in.skipNBytes(nextLength());
-    }
-    return in.readNBytes(Math.min(nextLength(), most));
+  /** Returns up to {@code most} leading bytes of the next item, and skips its rest. */
+  byte[] nextStart(int most) throws IOException {
+    int length = nextLength();
+    byte[] start = new byte[Math.min(length, most)];
+    in.readFully(start);
+    in.skipNBytes(length - start.length);
+    return start;
   }
 
   private int nextLength() throws IOException {

@@ -37,13 +37,13 @@ public final class Billing {
     this.journal = journal;
   }
 
-  /** Returns the bill for an item that this node had answered. */
-  Bill ofItem(ItemRunner.Answered answered, int itemBytes) {
+  /** Returns the bill for the items of a request that this node had answered. */
+  Bill ofRequest(ItemRunner.Answered answered, int items, int itemBytes) {
     String site = answered.site();
     int resultBytes = answered.answer().length;
     long now = clock.millis();
     double cost = market.tariff(site).cost(answered.runNanos() / NANOS_PER_SECOND, now);
-    Usage usage = Usage.ofRuns(1, answered.runNanos(), resultBytes, cost, now);
+    Usage usage = Usage.ofRuns(items, answered.runNanos(), resultBytes, cost, now);
     return Bill.NONE.plus(site, usage.plus(ofTransfer(site, (long) itemBytes + resultBytes)));
   }
 

@@ -8,6 +8,7 @@ import io.rhizome.node.jobs.JobForecast;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
+import io.rhizome.node.jobs.block.BlockSize;
 import io.rhizome.node.jobs.plan.Plan;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ final class DryRun implements Jobs.Upload {
   private final JobContext context;
   private final SiteJobs.Limits limits;
   private final JobSpec spec;
+  private final BlockSize blockSize;
   private final Supplier<List<Plan.Share>> booked;
   private final SampleItems samples = new SampleItems();
   private int items;
@@ -37,12 +39,13 @@ final class DryRun implements Jobs.Upload {
     this.context = context;
     this.limits = limits;
     this.spec = spec;
+    this.blockSize = limits.blockSizeOf(spec);
     this.booked = booked;
   }
 
   @Override
   public void add(byte[] item) throws JobException {
-    limits.require(item.length, items, bytes);
+    var unused = limits.require(item.length, items, bytes, blockSize);
     samples.add(item);
     items++;
     bytes += item.length;
@@ -53,7 +56,7 @@ final class DryRun implements Jobs.Upload {
     if (items == 0) {
       throw new JobException(JobException.Code.INVALID, "items: a job needs at least one");
     }
-    Job job = new Job(spec, items, context.clock().millis());
+    Job job = new Job(spec, items, context.clock().millis(), blockSize.items(items, bytes));
     List<Market.Quote> quotes;
     try {
       context.market().measure(job, samples.draw(), Math.max(1, bytes / items));

@@ -11,6 +11,7 @@ import io.rhizome.node.jobs.JobStatus.State;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.Jobs.Upload;
+import io.rhizome.node.jobs.block.BlockSize;
 import io.rhizome.node.jobs.journal.ItemsFile;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.journal.JournalQuota;
@@ -182,11 +183,13 @@ final class JobAcceptor {
     private final FutureTask<Optional<Job>> elsewhere;
     private final JournalQuota.IncrementalCheck growth =
         context.journal().room().new IncrementalCheck();
+    private final BlockSize blockSize;
     private int skip;
 
     NewUpload(JobSpec spec, ItemsFile items, int skip, FutureTask<Optional<Job>> elsewhere) {
       this.spec = spec;
       this.items = items;
+      this.blockSize = limits.blockSizeOf(spec);
       this.skip = skip;
       this.elsewhere = elsewhere;
     }
@@ -198,8 +201,7 @@ final class JobAcceptor {
         skip--;
         return;
       }
-      limits.require(item.length, items.items(), items.bytes());
-      growth.add(item.length, items.items());
+      growth.add(item.length, limits.require(item.length, items.items(), items.bytes(), blockSize));
       try {
         items.add(item);
       } catch (IOException e) {
@@ -208,12 +210,30 @@ final class JobAcceptor {
     }
 
     @Override
+    public void flush() throws JobException {
+      try {
+        items.flush();
+      } catch (IOException e) {
+        throw JobException.diskFull(e);
+      }
+    }
+
+    @Override
     public JobStatus accept() throws JobException {
+      flush();
       if (items.items() == 0) {
         throw new JobException(Code.INVALID, "items: a job needs at least one");
       }
-      context.journal().room().require(items.items(), 0);
-      Job job = new Job(spec, items.items(), context.clock().millis());
+      context
+          .journal()
+          .room()
+          .require(limits.countBlocks(items.items(), items.bytes(), blockSize), 0);
+      Job job =
+          new Job(
+              spec,
+              items.items(),
+              context.clock().millis(),
+              blockSize.items(items.items(), items.bytes()));
       try {
         return JobAcceptor.this.accept(context.journal().uploads().complete(job, items), elsewhere);
       } catch (IOException e) {

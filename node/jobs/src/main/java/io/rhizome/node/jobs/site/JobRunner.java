@@ -6,6 +6,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobLoop;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.block.BlockPace;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ public final class JobRunner implements AutoCloseable {
   private final Map<Set<String>, ItemMemory> memories = new ConcurrentHashMap<>();
 
   private final ItemFaults faults = new ItemFaults();
+  private final BlockPace pace = new BlockPace();
   private final ClaimQueue claims;
   private final List<JobLoop> loops = new ArrayList<>();
 
@@ -114,7 +116,7 @@ public final class JobRunner implements AutoCloseable {
     JobId job = claim.slice().job();
     addThreadIfAllAreBusy();
     ItemMemory memory = memories.computeIfAbsent(claim.pool(), first -> nodeMemory.newPool());
-    SliceRun run = new SliceRun(context, items, memory, faults, store, claim);
+    SliceRun run = new SliceRun(context, items, memory, faults, pace, store, claim);
     try {
       run.run()
           .ifPresentOrElse(why -> postpone(claim.entry().job(), why), () -> claims.onDone(job));
@@ -152,6 +154,7 @@ public final class JobRunner implements AutoCloseable {
   void retain(Set<JobId> jobs) {
     claims.retain(jobs);
     nodeMemory.retain(jobs);
+    pace.retain(jobs);
     memories.keySet().removeIf(pool -> !claims.runsOn(pool));
   }
 

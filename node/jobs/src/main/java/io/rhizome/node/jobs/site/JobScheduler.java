@@ -69,7 +69,7 @@ final class JobScheduler {
   /** The assumed rate of a model's download: 20 Mbit/s. */
   private static final long MODEL_BYTES_PER_MILLI = 2_500;
 
-  /** The time that claiming an item and storing its result add to its run. */
+  /** The time that claiming a block and storing its results add to its run. */
   private static final double OVERHEAD_SECONDS = 0.002;
 
   /** A part holds this much work, so that the plan can still change. */
@@ -371,7 +371,9 @@ final class JobScheduler {
           market.tariff(site),
           runSeconds,
           pace(site)
-              .itemsPerSecond(atOnce / (runSeconds + OVERHEAD_SECONDS), tally.meanLeftBytes()),
+              .itemsPerSecond(
+                  atOnce / (runSeconds + OVERHEAD_SECONDS / job.blockItems()),
+                  tally.meanLeftBytes()),
           tally.busyAt(site) > 0 && quote.standing() == Standing.LOADED ? 0 : startupMillis(quote),
           isHome(quote) ? 0 : market.transferCost(site, (double) measures.movedBytes()),
           facts.bill().at(site).modelBytes() > 0 ? 0 : quote.modelCost(),

@@ -41,7 +41,7 @@ public interface Market {
     }
 
     /** Returns the cost of an item of another size, in proportion. */
-    Sample scaledTo(long bytes) {
+    public Sample scaledTo(long bytes) {
       double factor = (double) bytes / Math.max(1, itemBytes);
       return new Sample(runSeconds * factor, bytes, Math.round(resultBytes * factor));
     }

@@ -17,10 +17,10 @@ import java.util.TreeMap;
 /**
  * Decides which sites run a job that has no {@link JobScheduler}. Candidates are the sites that
  * hold the model and are best under the objective; for latency, all are equal. If this site is a
- * candidate, it keeps {@value #LOCAL_ITEMS_PER_NODE} items per node and shares only the excess.
+ * candidate, it keeps {@value #LOCAL_BLOCKS_PER_NODE} blocks per node and shares only the excess.
  * Otherwise it offloads everything.
  *
- * <p>A site gets one part at a time, of at most {@value #MAX_PART_ITEMS} items and {@link
+ * <p>A site gets one part at a time, of at most {@value #MAX_PART_BLOCKS} blocks and {@link
  * #MAX_PART_BYTES}, but at least one slice. An offloaded part is never offloaded again.
  *
  * @param elsewhere why this site does not run the job; empty if it does
@@ -28,15 +28,15 @@ import java.util.TreeMap;
  */
 record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares) {
   /** The smallest part that is worth the transfer. */
-  private static final int MIN_PART_ITEMS = 64;
+  private static final int MIN_PART_BLOCKS = 64;
 
-  private static final int MAX_PART_ITEMS = 1_024;
+  private static final int MAX_PART_BLOCKS = 1_024;
 
   /** The size limit of a part, which a slow link transfers within minutes. */
   static final long MAX_PART_BYTES = 8 << 20;
 
-  /** Items that each of this site's nodes keeps. */
-  private static final int LOCAL_ITEMS_PER_NODE = 512;
+  /** Blocks that each of this site's nodes keeps. */
+  private static final int LOCAL_BLOCKS_PER_NODE = 512;
 
   /** The plan that offloads nothing. */
   private static final OffloadPlan HERE = new OffloadPlan(Optional.empty(), new TreeMap<>());
@@ -60,15 +60,16 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     }
     int own = good.get(0).site().isEmpty() ? good.get(0).nodes() : 0;
     int nodes = good.stream().mapToInt(Offer::nodes).sum();
-    int spare = open - own * (LOCAL_ITEMS_PER_NODE / job.sliceItems());
+    int spare = open - own * (LOCAL_BLOCKS_PER_NODE / job.sliceBlocks());
     SortedMap<String, Integer> shares = new TreeMap<>();
     for (Offer offer : good) {
       // Round up if this site runs nothing, so that no slice is left over.
       int rounding = own == 0 ? nodes - 1 : 0;
       long share =
           Math.min(
-              MAX_PART_ITEMS / job.sliceItems(), ((long) spare * offer.nodes() + rounding) / nodes);
-      if (share >= (own == 0 ? 1 : MIN_PART_ITEMS / job.sliceItems())
+              MAX_PART_BLOCKS / job.sliceBlocks(),
+              ((long) spare * offer.nodes() + rounding) / nodes);
+      if (share >= (own == 0 ? 1 : MIN_PART_BLOCKS / job.sliceBlocks())
           && !offer.site().isEmpty()
           && !busy.contains(offer.site())) {
         shares.put(offer.site(), (int) share);
@@ -85,7 +86,7 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
             shares.put(
                 site,
                 slices(
-                    job, Math.min(items, MAX_PART_ITEMS / job.sliceItems() * job.sliceItems()))));
+                    job, Math.min(items, MAX_PART_BLOCKS / job.sliceBlocks() * job.sliceItems()))));
     shares.remove(home);
     return shares;
   }

@@ -5,11 +5,12 @@ import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Slice;
+import io.rhizome.node.jobs.block.ResultBuffer;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -68,7 +69,8 @@ final class PartFetcher {
     int base = there.first(part.job());
     int next = from.first();
     int end = to.first() + to.count();
-    List<ItemResult> slice = new ArrayList<>();
+    Slice slice = from;
+    ResultBuffer collected = answers.bufferOf(part.store(), part.job());
     JobVectors vectors = answers.vectorsOf(part.store(), part.job());
     while (next < end) {
       List<ItemResult> some =
@@ -84,35 +86,32 @@ final class PartFetcher {
         }
         next = item + 1;
         charges.onResult(theirs);
-        collectResult(part, toLocalResult(part, vectors, item, theirs), slice, charges);
+        if (item >= slice.first() + slice.count()) {
+          // The results of an incomplete slice are fetched again later.
+          slice = part.job().sliceOf(item);
+          collected = answers.bufferOf(part.store(), part.job());
+        }
+        collect(item, theirs, vectors, collected);
+        if (collected.size() == slice.count()) {
+          List<ItemResult> all = collected.toStore();
+          charges.onSlice(all);
+          part.finish(slice, all);
+        }
       }
       renew(part, done);
     }
   }
 
-  /** Converts a remote result to a local one. Replicates a large response first. */
-  private ItemResult toLocalResult(
-      OffloadedPart part, JobVectors vectors, int item, ItemResult theirs)
+  /** Adds a remote result, which becomes an error if its vectors do not fit the job's. */
+  private static void collect(
+      int item, ItemResult theirs, JobVectors vectors, ResultBuffer collected)
       throws JobException, IOException {
-    return theirs.failed()
-        ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
-        : answers.toResult(part.store(), part.job(), vectors, item, theirs.value());
-  }
-
-  /**
-   * Collects a result, and finishes its slice once that is complete.
-   *
-   * @param collected the results collected so far; those of earlier slices are dropped
-   */
-  private static void collectResult(
-      OffloadedPart part, ItemResult result, List<ItemResult> collected, PartCharges charges)
-      throws JobException {
-    Slice slice = part.job().sliceOf(result.item());
-    collected.removeIf(earlier -> earlier.item() < slice.first());
-    collected.add(result);
-    if (collected.size() == slice.count()) {
-      charges.onSlice(collected);
-      part.finish(slice, List.copyOf(collected));
+    Optional<String> error =
+        theirs.failed() ? Optional.of(theirs.error()) : vectors.checkResponse(theirs.value());
+    if (error.isPresent()) {
+      collected.addError(item, error.get());
+    } else {
+      collected.addAnswer(item, theirs.value());
     }
   }
 

@@ -4,17 +4,21 @@ package io.rhizome.node.jobs.site;
 import io.rhizome.node.jobs.Embedders;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.SliceResults;
+import io.rhizome.node.jobs.block.ResultBuffer;
 import io.rhizome.node.jobs.journal.AnswerFiles;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -22,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns responses into results. A large response is stored in the journals of a majority before its
- * result exists, and eventually on all nodes. Thread-safe.
+ * Stores and finds the files of results. A large response or a pack is stored in the journals of a
+ * majority before its result exists, and eventually on all nodes. Thread-safe.
  */
 final class ResultWriter {
   private static final Logger log = LoggerFactory.getLogger(ResultWriter.class);
@@ -52,36 +56,60 @@ final class ResultWriter {
 
   /** Returns the check for a series of a job's answers, which reads the store only once. */
   JobVectors vectorsOf(JobStore store, Job job) {
-    return new JobVectors(
-        store,
-        job,
-        embedders,
-        result ->
-            result.kind() == ItemResult.Kind.STORED
-                ? find(store.site(), job.id(), Digest.of(result.value()))
-                : Optional.of(result.value()));
+    return new JobVectors(store, job, embedders, readerOf(store, job));
   }
 
-  /**
-   * Creates an item's result, which is an error if its vectors do not fit the job's. Replicates a
-   * large response first.
-   */
-  ItemResult toResult(JobStore store, Job job, JobVectors vectors, int item, byte[] answer)
-      throws JobException, IOException {
-    Optional<String> denialReason = vectors.checkResponse(answer);
-    if (denialReason.isPresent()) {
-      return ItemResult.error(item, denialReason.get());
+  /** Returns an empty buffer for the results of a slice. */
+  ResultBuffer bufferOf(JobStore store, Job job) {
+    return new ResultBuffer(
+        (item, content) -> {
+          Digest digest = Digest.sha256(content);
+          replicator.replicate(
+              store.site(),
+              "the answer to item " + item,
+              () -> files.keep(job.id(), digest, content),
+              peer -> peers.keepAnswer(peer, job.id(), digest, content));
+          return digest;
+        });
+  }
+
+  Reader readerOf(JobStore store, Job job) {
+    return new Reader(store, job.id());
+  }
+
+  /** Reads the answers of one job, and keeps the last pack. Not thread-safe. */
+  final class Reader implements JobVectors.Answers {
+    private final JobStore store;
+    private final JobId job;
+    private final Map<Integer, byte[]> packed = new HashMap<>();
+    private byte[] packDigest = {};
+
+    private Reader(JobStore store, JobId job) {
+      this.store = store;
+      this.job = job;
     }
-    if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
-      return new ItemResult(item, ItemResult.Kind.ANSWER, answer);
+
+    /** Returns whether the result lies in a pack that is not read yet. */
+    boolean needsFile(ItemResult result) {
+      return result.kind() == ItemResult.Kind.PACKED && !Arrays.equals(packDigest, result.value());
     }
-    Digest digest = Digest.sha256(answer);
-    replicator.replicate(
-        store.site(),
-        "the answer to item " + item,
-        () -> files.keep(job.id(), digest, answer),
-        peer -> peers.keepAnswer(peer, job.id(), digest, answer));
-    return new ItemResult(item, ItemResult.Kind.STORED, digest.bytes());
+
+    @Override
+    public Optional<byte[]> of(ItemResult result) throws IOException {
+      if (needsFile(result)) {
+        Optional<byte[]> pack = find(store.site(), job, Digest.of(result.value()));
+        packed.clear();
+        pack.map(SliceResults::decode)
+            .orElse(List.of())
+            .forEach(each -> packed.put(each.item(), each.value()));
+        packDigest = result.value();
+      }
+      return switch (result.kind()) {
+        case ANSWER, ERROR -> Optional.of(result.value());
+        case STORED -> find(store.site(), job, Digest.of(result.value()));
+        case PACKED -> Optional.ofNullable(packed.get(result.item()));
+      };
+    }
   }
 
   /**
@@ -89,7 +117,7 @@ final class ResultWriter {
    *
    * @throws IOException if it was not found and some peer could not be asked
    */
-  Optional<byte[]> find(Site site, JobId job, Digest digest) throws IOException {
+  private Optional<byte[]> find(Site site, JobId job, Digest digest) throws IOException {
     Optional<byte[]> answer = files.find(job, digest);
     Optional<IOException> last = Optional.empty();
     for (String peer : others(site)) {

@@ -12,13 +12,15 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobStores;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.Jobs.Upload;
-import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
+import io.rhizome.node.jobs.block.BlockLimit;
+import io.rhizome.node.jobs.block.BlockSize;
+import io.rhizome.node.jobs.block.ResultBuffer;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
-import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /** Implements {@link Jobs}. The journal holds the inputs; the store holds progress and results. */
 public final class SiteJobs implements Jobs {
@@ -34,7 +37,10 @@ public final class SiteJobs implements Jobs {
   private static final int PROPAGATION_MILLIS = 200;
 
   private static final int PAUSE_MILLIS = 10;
-  private static final byte[] NOTHING = {};
+
+  /** A page of this size ends where the next slice or pack begins, so that none is read twice. */
+  private static final int ENOUGH_PAGE_BYTES =
+      ResultPages.PAGE_BYTES - ResultBuffer.PACK_BYTES - ItemResult.MAX_INLINE_BYTES;
 
   private final JobContext context;
   private final Runnable added;
@@ -49,21 +55,38 @@ public final class SiteJobs implements Jobs {
    *
    * @param itemBytes the limit per item
    * @param jobBytes the limit for all items together
+   * @param blocks returns the limit of a job's blocks; may block
    */
-  public record Limits(int itemBytes, long jobBytes) {
-    /** Checks an item that would follow so many items and bytes. */
-    void require(int bytes, int itemsBefore, long bytesBefore) throws JobException {
+  public record Limits(int itemBytes, long jobBytes, Function<JobSpec, BlockLimit> blocks) {
+    BlockSize blockSizeOf(JobSpec spec) {
+      return new BlockSize(() -> blocks.apply(spec));
+    }
+
+    /** Checks an item that would follow so many items and bytes. Returns the blocks with it. */
+    int require(int bytes, int itemsBefore, long bytesBefore, BlockSize size) throws JobException {
       if (bytes > itemBytes) {
         throw new JobException(
             Code.TOO_LARGE,
             "item %d has %d bytes; the limit is %d".formatted(itemsBefore, bytes, itemBytes));
       }
-      if (itemsBefore == Job.MAX_ITEMS || bytesBefore + bytes > jobBytes) {
+      if (bytesBefore + bytes > jobBytes) {
         throw new JobException(
             Code.TOO_LARGE,
-            "a job has at most %d items of %d bytes together; split it"
-                .formatted(Job.MAX_ITEMS, jobBytes));
+            "a job has at most %d bytes, which only its first %d items fit; split it"
+                .formatted(jobBytes, itemsBefore));
       }
+      return countBlocks(itemsBefore + 1, bytesBefore + bytes, size);
+    }
+
+    /** Returns the blocks of so many items, unless they are too many. */
+    int countBlocks(int items, long bytes, BlockSize size) throws JobException {
+      int blockItems = size.items(items, bytes);
+      if (items > Job.MAX_BLOCKS * blockItems) {
+        throw new JobException(
+            Code.TOO_LARGE,
+            "a job has at most %d such items; split it".formatted(Job.MAX_BLOCKS * blockItems));
+      }
+      return (items + blockItems - 1) / blockItems;
     }
   }
 
@@ -289,33 +312,37 @@ public final class SiteJobs implements Jobs {
     Job job = require(store, id).job();
     List<ItemResult> found = new ArrayList<>();
     int end = (int) Math.min(job.items(), (long) first + limit);
-    for (int at = Math.max(0, first); at < end; ) {
+    ResultWriter.Reader reader = answers.readerOf(store, job);
+    long bytes = 0;
+    for (int at = Math.max(0, first); at < end && bytes < ENOUGH_PAGE_BYTES; ) {
       Slice slice = job.sliceOf(at);
       for (ItemResult result : store.results(slice)) {
         if (result.item() < at || result.item() >= end) {
           continue;
         }
-        boolean large = result.kind() == ItemResult.Kind.STORED;
-        if (!large || found.isEmpty()) {
-          found.add(resolveResult(store.site(), job, result));
+        if (result.kind() == ItemResult.Kind.STORED) {
+          return found.isEmpty() ? List.of(resolveResult(reader, job, result)) : found;
         }
-        if (large) {
+        if (bytes >= (reader.needsFile(result) ? ENOUGH_PAGE_BYTES : ResultPages.PAGE_BYTES)) {
           return found;
         }
+        ItemResult resolved = resolveResult(reader, job, result);
+        found.add(resolved);
+        bytes += resolved.value().length;
       }
       at = slice.first() + slice.count();
     }
     return found;
   }
 
-  /** Replaces a reference to a large response with the response itself. */
-  private ItemResult resolveResult(Site site, Job job, ItemResult result) throws JobException {
-    if (result.kind() != ItemResult.Kind.STORED) {
+  /** Replaces a reference to a file of the journal with the response itself. */
+  private static ItemResult resolveResult(ResultWriter.Reader reader, Job job, ItemResult result)
+      throws JobException {
+    if (result.failed() || result.kind() == ItemResult.Kind.ANSWER) {
       return result;
     }
-    Digest digest = Digest.of(result.value());
     try {
-      Optional<byte[]> answer = answers.find(site, job.id(), digest);
+      Optional<byte[]> answer = reader.of(result);
       return new ItemResult(
           result.item(),
           ItemResult.Kind.ANSWER,
@@ -332,13 +359,13 @@ public final class SiteJobs implements Jobs {
   }
 
   @Override
-  public byte[] itemStart(JobId id, int item, int most) {
+  public List<byte[]> itemStarts(JobId id, int first, int count, int most) {
     Journal journal = context.journal();
     try {
       Optional<JournalEntry> entry = journal.entry(id);
-      return entry.isPresent() ? journal.itemStart(entry.get(), item, most) : NOTHING;
+      return entry.isPresent() ? journal.itemStarts(entry.get(), first, count, most) : List.of();
     } catch (IOException e) {
-      return NOTHING;
+      return List.of();
     }
   }
 

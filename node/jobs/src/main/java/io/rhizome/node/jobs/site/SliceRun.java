@@ -3,12 +3,16 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
+import io.rhizome.node.jobs.block.Block;
+import io.rhizome.node.jobs.block.BlockPace;
+import io.rhizome.node.jobs.block.ResultBuffer;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.journal.SliceItems;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
@@ -17,10 +21,10 @@ import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -28,8 +32,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the items of one claimed slice, stores their results, and finishes or releases the slice.
- * Items run concurrently but start gradually, so that they do not delay interactive requests on the
- * event loops. Large items run one at a time to bound memory.
+ * Each {@link Block} is one request. Those run concurrently but start gradually, so that they do
+ * not delay interactive requests on the event loops. Large items run one at a time to bound memory.
+ *
+ * <p>A block that fails runs again in smaller parts, so only an item that runs alone can fail.
  *
  * <p>If nodes crashed repeatedly while running the slice, its items run one by one, and the item
  * that causes the crashes fails. An item also fails after an engine has failed on it {@value
@@ -40,7 +46,16 @@ import org.jspecify.annotations.Nullable;
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int TRIES = 3;
-  private static final int MAX_ITEMS_IN_FLIGHT = 2;
+
+  /** So many requests start without a pause. */
+  private static final int MAX_UNPAUSED_REQUESTS = 2;
+
+  /** An attempt has at most so many requests in flight, and ends once so many must wait. */
+  private static final int MAX_REQUESTS = Job.MAX_SLICE_BLOCKS;
+
+  /** Each further attempt has blocks of a sixteenth of the size, in case they timed out. */
+  private static final int SHRINK_BITS = 4;
+
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** The numbers of lost claims after which items run one by one, and after which one fails. */
@@ -57,40 +72,52 @@ final class SliceRun {
   private final ItemRunner runner;
   private final ItemMemory memory;
   private final ItemFaults faults;
+  private final BlockPace pace;
   private final JobStore store;
   private final JournalEntry entry;
   private final Slice slice;
   private final JobVectors vectors;
   private final boolean oneByOne;
-  private final SortedMap<Integer, ItemResult> results = new TreeMap<>();
+  private final ResultBuffer results;
+
+  /** The blocks that start next. */
+  private final Deque<Block> ready = new ArrayDeque<>();
+
   private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
   private SliceState state;
   private long renewedNanos = System.nanoTime();
   private int inFlight;
+
+  /** The requests of this attempt that must be repeated later. */
+  private int postponed;
+
   private int reservedKib;
   private String retryReason = "";
   private long pauseNanos;
   private Bill bill = Bill.NONE;
 
   private record Ended(
-      int item, int bytes, int share, @Nullable Outcome outcome, @Nullable Throwable failure) {}
+      Block block, int bytes, int share, @Nullable Outcome outcome, @Nullable Throwable failure) {}
 
   SliceRun(
       JobContext context,
       ItemRunner runner,
       ItemMemory memory,
       ItemFaults faults,
+      BlockPace pace,
       JobStore store,
       ClaimQueue.Claim claim) {
     this.context = context;
     this.runner = runner;
     this.memory = memory;
     this.faults = faults;
+    this.pace = pace;
     this.store = store;
     this.entry = claim.entry();
     this.slice = claim.slice();
     this.vectors = context.answers().vectorsOf(store, entry.job());
+    this.results = context.answers().bufferOf(store, entry.job());
     this.state = claim.state();
     this.oneByOne = state.attempts() > ONE_BY_ONE_CLAIMS;
   }
@@ -106,7 +133,7 @@ final class SliceRun {
 
   private Optional<String> runAll() throws JobException, IOException, InterruptedException {
     if (state.attempts() > 1 || state.beat() > 1) {
-      store.results(slice).forEach(result -> results.put(result.item(), result));
+      results.addStored(store.results(slice));
     }
     if (state.attempts() > MAX_CLAIMS) {
       failFirst();
@@ -117,15 +144,16 @@ final class SliceRun {
       attempt(i);
     }
     context.billing().add(store, entry.job(), bill);
-    if (!results.isEmpty()) {
+    List<ItemResult> all = results.toStore();
+    if (!all.isEmpty()) {
       // Also rewrite the previous owner's results, which may be missing on some replicas.
-      store.storeResults(slice, List.copyOf(results.values()));
+      store.storeResults(slice, all);
     }
     if (!isDone()) {
       var unused = release();
       return Optional.of(retryReason);
     }
-    int failed = (int) results.values().stream().filter(ItemResult::failed).count();
+    int failed = (int) all.stream().filter(ItemResult::failed).count();
     if (store.change(slice, SliceChange.finish(state, failed)).isEmpty()
         && store.job(slice.job()).isEmpty()) {
       // The job expired meanwhile. A later job with the same id must not inherit these results.
@@ -143,61 +171,81 @@ final class SliceRun {
     return store.change(slice, SliceChange.release(state)).isPresent();
   }
 
-  private void failFirst() throws JobException {
+  private void failFirst() throws JobException, IOException {
     int item = slice.first();
-    while (results.containsKey(item)) {
+    while (results.has(item)) {
       item++;
     }
     if (item < slice.first() + slice.count()) {
-      keepNow(
-          ItemResult.error(
-              item, "%d nodes stopped while running this item".formatted(state.attempts() - 1)));
+      results.addError(
+          item, "%d nodes stopped while running this item".formatted(state.attempts() - 1));
+      store.storeResults(slice, results.toStore());
     }
-  }
-
-  private void keepNow(ItemResult result) throws JobException {
-    results.put(result.item(), result);
-    store.storeResults(slice, List.of(result));
   }
 
   private void attempt(int tries) throws JobException, IOException, InterruptedException {
+    postponed = 0;
     try (SliceItems items = context.journal().items(entry, slice.number())) {
-      for (int item = slice.first(); item < slice.first() + slice.count(); item++) {
+      Block open = null;
+      int end = slice.first() + slice.count();
+      for (int item = slice.first(); item < end && postponed < MAX_REQUESTS; item++) {
         byte[] request = items.next();
-        if (!results.containsKey(item)) {
-          startItem(item, request, tries);
+        if (results.has(item)) {
+          continue;
+        }
+        if (open == null || !open.tryAdd(item, request)) {
+          start(open, tries);
+          open = new Block(item, request);
+        }
+        if (open.isFull(oneByOne ? 1 : pace.mostItems(entry.job()) >> (SHRINK_BITS * tries))) {
+          start(open, tries);
+          open = null;
         }
       }
+      start(open, tries);
     }
     while (inFlight > 0) {
       awaitOutcome(Long.MAX_VALUE);
+      start(null, tries);
     }
   }
 
-  private void startItem(int item, byte[] request, int tries)
+  /** Starts a block, if one is given, and the parts of those that have failed. */
+  private void start(@Nullable Block block, int tries)
       throws JobException, IOException, InterruptedException {
-    boolean alone = faults.count(entry.job(), item) >= MAX_FAULTS - 1;
+    if (block != null) {
+      ready.add(block);
+    }
+    while (!ready.isEmpty() && postponed < MAX_REQUESTS) {
+      send(ready.remove(), tries);
+    }
+    ready.clear();
+  }
+
+  private void send(Block block, int tries) throws JobException, IOException, InterruptedException {
+    byte[] request = block.request();
+    boolean alone = faults.count(entry.job(), block.item(0)) >= MAX_FAULTS - 1;
     int share = alone ? ItemMemory.MAX_KIB : memory.share(slice.job(), request.length);
-    while ((oneByOne && inFlight > 0)
+    while (inFlight >= (oneByOne ? 1 : MAX_REQUESTS)
         || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
       if (inFlight > 0) {
         awaitOutcome(Long.MAX_VALUE);
       }
     }
     reservedKib += share;
-    if (inFlight >= MAX_ITEMS_IN_FLIGHT) {
+    if (inFlight >= MAX_UNPAUSED_REQUESTS) {
       awaitOutcome(PAUSE_NANOS);
     }
     inFlight++;
+    int bytes = request.length;
     var unused =
         runner
             .run(entry.job(), request, tries)
             .whenComplete(
-                (outcome, failure) ->
-                    ended.add(new Ended(item, request.length, share, outcome, failure)));
+                (outcome, failure) -> ended.add(new Ended(block, bytes, share, outcome, failure)));
   }
 
-  /** Waits up to the given time for an item to finish, and records its outcome. */
+  /** Waits up to the given time for a request to finish, and records its outcome. */
   private void awaitOutcome(long nanos) throws JobException, IOException, InterruptedException {
     long begun = System.nanoTime();
     Ended next = null;
@@ -240,37 +288,64 @@ final class SliceRun {
     }
     if (outcome instanceof Later wait) {
       retryReason = wait.why();
+      postponed++;
       return;
     }
-    if (outcome instanceof Faulted fault) {
-      long nowNanos = System.nanoTime();
-      int count = faults.add(entry.job(), end.item(), nowNanos);
-      if (count < MAX_FAULTS
-          || (fault.mayPass() && !faults.blamesItem(entry.job(), end.item(), nowNanos))) {
-        retryReason = fault.why();
-        pauseNanos = FAULT_PAUSE_NANOS;
-        return;
-      }
-      outcome = new Failed("an engine failed on this item " + count + " times: " + fault.why());
-    }
-    faults.forget(entry.job(), end.item());
-    ItemResult result;
     if (outcome instanceof Answered answered) {
-      faults.onAnswer(entry.job());
-      if (context.market().meters(entry.job().spec())) {
-        bill = bill.plus(context.billing().ofItem(answered, end.bytes()));
-      }
-      memory.onAnswer(slice.job(), answered.answer().length);
-      result =
-          context.answers().toResult(store, entry.job(), vectors, end.item(), answered.answer());
+      recordAnswer(end, answered);
+    } else if (end.block().size() > 1) {
+      ready.addAll(end.block().parts());
+    } else if (outcome instanceof Faulted fault) {
+      recordFault(end.block().item(0), fault);
     } else {
-      memory.onAnswer(slice.job(), 0);
-      result = ItemResult.error(end.item(), ((Failed) outcome).why());
+      recordFailure(end.block().item(0), ((Failed) outcome).why());
     }
-    if (oneByOne) {
-      keepNow(result);
+    if (oneByOne && results.has(end.block().item(0))) {
+      store.storeResults(slice, results.toStore());
+    }
+  }
+
+  private void recordFault(int item, Faulted fault) {
+    long nowNanos = System.nanoTime();
+    int count = faults.add(entry.job(), item, nowNanos);
+    if (count < MAX_FAULTS
+        || (fault.mayPass() && !faults.blamesItem(entry.job(), item, nowNanos))) {
+      retryReason = fault.why();
+      pauseNanos = FAULT_PAUSE_NANOS;
     } else {
-      results.put(end.item(), result);
+      recordFailure(item, "an engine failed on this item " + count + " times: " + fault.why());
+    }
+  }
+
+  private void recordFailure(int item, String why) {
+    faults.forget(entry.job(), item);
+    memory.onAnswer(slice.job(), 0);
+    results.addError(item, why);
+  }
+
+  private void recordAnswer(Ended end, Answered answered) throws JobException, IOException {
+    Job job = entry.job();
+    Block block = end.block();
+    Optional<List<byte[]>> answers = block.split(answered.answer());
+    if (answers.isEmpty()) {
+      pace.stopJoining(job);
+      ready.addAll(block.singles());
+      return;
+    }
+    faults.forget(job, block.item(0));
+    faults.onAnswer(job);
+    if (context.market().meters(job.spec())) {
+      bill = bill.plus(context.billing().ofRequest(answered, block.size(), end.bytes()));
+    }
+    memory.onAnswer(job.id(), answered.answer().length);
+    pace.onAnswer(job, block.size(), answered.answer());
+    Optional<String> denialReason = vectors.checkResponse(answered.answer());
+    for (int i = 0; i < block.size(); i++) {
+      if (denialReason.isPresent()) {
+        results.addError(block.item(i), denialReason.get());
+      } else {
+        results.addAnswer(block.item(i), answers.get().get(i));
+      }
     }
   }
 }

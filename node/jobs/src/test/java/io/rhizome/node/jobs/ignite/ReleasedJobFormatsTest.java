@@ -121,6 +121,17 @@ final class ReleasedJobFormatsTest {
   }
 
   @Test
+  void aJobInBlocksIsStoredWithAnObjectiveThatEarlierReleasesDoNotKnow() {
+    JobSpec spec = new JobSpec(new JobId("a"), "", "m", 0, 0, Duration.ofDays(1));
+    JobStore.Entry entry = JobStore.Entry.of(new Job(spec, 2_000_000, 7, 256));
+
+    assertThat(JobCodec.decode(JobCodec.encode(entry))).isEqualTo(entry);
+    assertThat(text(JobCodec.encode(entry)))
+        .isEqualTo("AgAAAAAAAAFhAAAAAW0AAAAAAAAAAAAAAAAAAAFRgAAAAAAgAAAAAB6EgAAAAAAAAAAHAAABAA==");
+    assertThat(entry.job().sliceItems()).isEqualTo(7 * 256);
+  }
+
+  @Test
   void aBillBelongsToOneSubmissionOfAnId() {
     Bill bill = Bill.NONE.plus("a, b\n", new Usage(1, 2, 3, 4, 5, 6.5, 7e-9, 8));
 

@@ -97,8 +97,8 @@ final class JournalTest {
     }
     assertThat(open().uploads().itemCount(ID, "lab")).isEqualTo(2);
     assertThat(open().uploads().itemCount(ID, "another")).isZero();
-    assertThat(open().room().incomingBytes()).isEqualTo(2L * (4 + item(0).length));
     try (ItemsFile file = open().uploads().open(ID, "lab")) {
+      assertThat(journal.room().incomingBytes()).isEqualTo(2L * (4 + item(0).length));
       file.add(item(2));
       JournalEntry entry = journal.uploads().complete(new Job(SPEC, 3, 7), file);
       journal.seal(entry);
@@ -271,7 +271,7 @@ final class JournalTest {
 
   @Test
   void enforcesTheSizeLimit() throws Exception {
-    long one = JournalQuota.JOB_BYTES + 9 * JournalQuota.ITEM_BYTES + 100;
+    long one = JournalQuota.JOB_BYTES + 9 * JournalQuota.BLOCK_BYTES + 100;
     Journal small = Journal.open(directory, 2 * one, System::nanoTime, warnings::add);
     small.room().require(9, one);
     assertThatThrownBy(() -> small.room().require(9, one + 101))

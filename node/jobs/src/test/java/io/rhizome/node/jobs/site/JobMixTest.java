@@ -220,7 +220,8 @@ final class JobMixTest {
       var answer =
           new ItemRunner.Answered(
               new byte[0], HOME, TimeUnit.MILLISECONDS.toNanos(runMillis(item)));
-      store.addToBill(claim.entry().job(), node.context.billing().ofItem(answer, item.length));
+      store.addToBill(
+          claim.entry().job(), node.context.billing().ofRequest(answer, 1, item.length));
     }
     assertThat(store.change(claim.slice(), SliceChange.finish(claim.state(), 0))).isPresent();
     claims.onEnd(claim.slice());

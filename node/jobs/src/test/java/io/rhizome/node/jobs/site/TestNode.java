@@ -9,6 +9,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobStores;
+import io.rhizome.node.jobs.block.BlockLimit;
 import io.rhizome.node.jobs.journal.AnswerFiles;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
@@ -70,6 +71,8 @@ public final class TestNode implements AutoCloseable {
 
   volatile StartConditions conditions = StartConditions.NONE;
 
+  volatile BlockLimit blocks = BlockLimit.SINGLE;
+
   /** True while the store is available. */
   volatile boolean open = true;
 
@@ -106,7 +109,7 @@ public final class TestNode implements AutoCloseable {
     jobs =
         new SiteJobs(
             context,
-            new SiteJobs.Limits(100_000, 500_000),
+            new SiteJobs.Limits(100_000, 500_000, spec -> blocks),
             spec -> denialReason,
             runner::waiting,
             runner::wake);

@@ -294,13 +294,15 @@ public final class FakeJobs implements Jobs {
   }
 
   @Override
-  public synchronized byte[] itemStart(JobId id, int item, int most) {
+  public synchronized List<byte[]> itemStarts(JobId id, int first, int count, int most) {
     Kept job = accepted.get(id);
-    if (job == null || item >= job.items.size()) {
-      return new byte[0];
-    }
-    byte[] request = job.items.get(item);
-    return Arrays.copyOf(request, Math.min(most, request.length));
+    return job == null
+        ? List.of()
+        : job.items.stream()
+            .skip(first)
+            .limit(count)
+            .map(request -> Arrays.copyOf(request, Math.min(most, request.length)))
+            .toList();
   }
 
   @Override

@@ -39,7 +39,8 @@ public final class InferRows implements Rows {
   /** The id of each part. It asks the holder for {@link #INDEPENDENT}. */
   public static final String PART_ID = "rhizome-part";
 
-  private static final String INDEPENDENT = "rhizome_independent_rows";
+  /** The parameter by which a holder confirms that the rows do not affect each other. */
+  public static final String INDEPENDENT = "rhizome_independent_rows";
 
   private final ModelInferRequest request;
   private final boolean needsConfirmation;
