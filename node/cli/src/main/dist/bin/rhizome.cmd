@@ -21,6 +21,7 @@ if "%command%"=="prepare" call :node_flags
 if "%command%"=="seal" call :node_flags
 if "%command%"=="leave" call :node_flags
 if "%command%"=="sim" call :simulator_flags
+if "%command%"=="job" set "flags=%flags% -XX:TieredStopAtLevel=4"
 set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled -Dbrotli4j.library.path=none"
 set "flags=%flags% -Dsun.misc.unsafe.memory.access=allow -Dfile.encoding=UTF-8"
 "%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*

@@ -4,6 +4,7 @@ package io.rhizome.client.calls;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.v1.JobResult;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ReadResultsRequest;
@@ -34,11 +35,11 @@ public final class JobDownload {
     while (true) {
       BlockingClientCall<?, JobResult> results =
           JobServiceGrpc.newBlockingV2Stub(channel)
-              .readResults(request.toBuilder().setFirstItem(next).build());
+              .readResults(request.toBuilder().setFirstItem(next).setInBlocks(true).build());
       try {
         for (JobResult result = results.read(); result != null; result = results.read()) {
-          sink.accept(result);
-          next = result.getItem() + 1;
+          passOn(result, sink);
+          next = result.getItem() + 1 + result.getFollowingCount();
           retries.progressed();
         }
         return;
@@ -50,6 +51,20 @@ public final class JobDownload {
         results.cancel("the client stopped reading", e);
         throw e;
       }
+    }
+  }
+
+  /** Passes on each result of a message by itself. */
+  private static void passOn(JobResult block, Sink sink) throws IOException {
+    sink.accept(block.toBuilder().clearFollowing().build());
+    int item = block.getItem();
+    for (ModelInferResponse own : block.getFollowingList()) {
+      ModelInferResponse.Builder answer =
+          block.getAnswer().toBuilder()
+              .setId(own.getId())
+              .clearRawOutputContents()
+              .addAllRawOutputContents(own.getRawOutputContentsList());
+      sink.accept(JobResult.newBuilder().setItem(++item).setAnswer(answer).build());
     }
   }
 }

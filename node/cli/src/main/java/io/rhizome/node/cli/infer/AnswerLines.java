@@ -33,7 +33,7 @@ public final class AnswerLines {
    */
   public record Scored(String text, String score) {
     /** Reads {@code score:index} or {@code score:index:label}; empty for any other text. */
-    static Optional<Scored> ofClass(String element) {
+    public static Optional<Scored> ofClass(String element) {
       Matcher parts = CLASS.matcher(element);
       return parts.matches()
           ? Optional.of(

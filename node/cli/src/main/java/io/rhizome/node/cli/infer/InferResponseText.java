@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.infer;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.cli.infer.AnswerLines.Scored;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
@@ -11,12 +10,9 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.InferResponseWriter;
 import io.rhizome.node.serving.api.json.OutputForms;
 import io.rhizome.store.Datatype;
-import io.rhizome.store.Manifest;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -72,37 +68,6 @@ public final class InferResponseText {
       String path = parameter("rhizome_path").replace(",", " -> ");
       out.println("served by " + by + " via " + path + (lines.isEmpty() ? "" : " with " + model));
     }
-  }
-
-  /** Returns the top class and its score, or all output values if there is no classification. */
-  public Scored summary() {
-    List<String> values = new ArrayList<>();
-    for (JsonNode output : response.path("outputs")) {
-      Optional<Scored> best = Scored.ofClass(output.path("data").path(0).asText());
-      if (output.path("name").asText().equals(Manifest.CLASSIFICATION) && best.isPresent()) {
-        return best.get();
-      }
-      output.path("data").forEach(value -> values.add(value.asText()));
-    }
-    return new Scored(String.join(" ", values), "");
-  }
-
-  /**
-   * Returns the label and its probability if a classifier of tables has answered, else the summary.
-   */
-  public Scored prediction() {
-    JsonNode first = response.path("outputs").path(0);
-    JsonNode second = response.path("outputs").path(1);
-    if (!first.path("name").asText().endsWith("label") || first.path("data").size() != 1) {
-      return summary();
-    }
-    OptionalInt best =
-        second.path("name").asText().contains("probabilit")
-            ? argmax(second.path("data"))
-            : OptionalInt.empty();
-    return new Scored(
-        first.path("data").path(0).asText(),
-        best.isPresent() ? second.path("data").path(best.getAsInt()).asText() : "");
   }
 
   private void printOutputs(PrintWriter out) {

@@ -4,8 +4,10 @@ package io.rhizome.node.cli.job;
 import io.grpc.StatusException;
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.JobDownload;
+import io.rhizome.client.calls.JobProtocol;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.serving.api.json.JobResultWriter;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobResult;
@@ -13,6 +15,7 @@ import io.rhizome.v1.ReadResultsRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -132,7 +135,18 @@ final class JobResultsCommand implements Callable<Integer> {
             .setFirstItem(first)
             .setFailedOnly(failedOnly)
             .build();
+    ProgressBar line = ProgressBar.on(spec.commandLine().getErr());
+    // A bar would garble results that go to the same terminal.
+    boolean toFile = directory != null || Files.isRegularFile(Path.of("/dev/stdout"));
+    ResultProgress bar =
+        line.isVisible() && toFile
+            ? new ResultProgress(
+                line, () -> client.jobs().getJob(JobProtocol.request(id)).getItems(), sink)
+            : null;
     new JobDownload(client.channel(), CallRetries.sleeping(spec.commandLine().getErr()::println))
-        .read(request, sink);
+        .read(request, bar == null ? sink : bar);
+    if (bar != null) {
+      bar.finish();
+    }
   }
 }

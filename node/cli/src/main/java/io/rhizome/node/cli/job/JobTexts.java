@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Job input with one item for each row that has a text.
  *
  * @param requests makes a row's request
- * @param bytes the size of all texts
+ * @param bytes the length of all texts
  */
 record JobTexts(
     JobInputFile source,
@@ -58,7 +58,7 @@ record JobTexts(
     try (TextRows.Cursor cursor = rows.open()) {
       for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
         if (!row.text().isBlank()) {
-          bytes += ByteString.copyFromUtf8(row.text()).size();
+          bytes += row.text().length();
         } else if (blanks++ == 0) {
           firstBlank = row.line();
         }
@@ -89,15 +89,17 @@ record JobTexts(
     try (TextRows.Cursor cursor = rows.open()) {
       for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
         inputs.observe(row);
-        bytes += ByteString.copyFromUtf8(row.text()).size();
+        bytes += row.text().length();
       }
     }
     if (bytes == 0) {
       throw new ConfigException(source.name() + ": has no rows below its header");
     }
-    try (TextRows.Cursor cursor = rows.open()) {
-      for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
-        var unused = inputs.toRequest(row);
+    if (inputs.mayRefuseRows()) {
+      try (TextRows.Cursor cursor = rows.open()) {
+        for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
+          var unused = inputs.toRequest(row);
+        }
       }
     }
     return new JobTexts(source, rows, inputs::toRequest, bytes);
@@ -139,7 +141,7 @@ record JobTexts(
       if (row == null) {
         return null;
       }
-      read += ByteString.copyFromUtf8(row.text()).size();
+      read += row.text().length();
       return requests.apply(row).setId(row.id()).build();
     }
 

@@ -25,7 +25,7 @@ record LineRows(SavedText file) implements TextRows {
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
           number++;
           // Files that were joined keep their byte-order marks.
-          String text = line.replaceFirst("^\ufeff", "").strip();
+          String text = line.substring(line.startsWith("\ufeff") ? 1 : 0).strip();
           if (!text.isEmpty()) {
             return new Row(number, List.of(text), text, "");
           }

@@ -2,15 +2,15 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.node.cli.infer.AnswerLines;
-import io.rhizome.node.cli.infer.InferResponseText;
+import io.rhizome.node.serving.api.json.OutputValues;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Writes the rows of a job's input as CSV, each with its result. Both are read in item order. */
 final class ResultTable {
@@ -19,7 +19,7 @@ final class ResultTable {
   private final TextRows.Cursor rows;
   private final boolean allRows;
   private final PrintWriter out;
-  private Function<InferResponseText, AnswerLines.Scored> reading = InferResponseText::summary;
+  private Function<List<OutputValues>, AnswerLines.Scored> reading = ResultCsv::summary;
 
   /** The index of the item that the next row with a text has become. */
   private int item;
@@ -55,7 +55,7 @@ final class ResultTable {
 
   /** Shows a classifier of tables by its label and that label's probability. */
   void showPredictions() {
-    reading = InferResponseText::prediction;
+    reading = ResultCsv::prediction;
   }
 
   /** Prints the rows up to that of a result. */
@@ -99,9 +99,13 @@ final class ResultTable {
   }
 
   private void print(List<String> own, List<String> added) {
-    CsvWriter.row(
-        out,
-        Stream.concat(own.stream().map(CsvWriter::text), added.stream().map(CsvWriter::values))
-            .toList());
+    List<String> cells = new ArrayList<>(own.size() + added.size());
+    for (String cell : own) {
+      cells.add(CsvWriter.text(cell));
+    }
+    for (String cell : added) {
+      cells.add(CsvWriter.values(cell));
+    }
+    CsvWriter.row(out, cells);
   }
 }

@@ -3,7 +3,6 @@ package io.rhizome.node.cli.job;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.node.protocol.inference.InferParameter;
-import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
@@ -13,10 +12,12 @@ import io.rhizome.text.Excerpt;
 import io.rhizome.text.table.SavedNumbers;
 import io.rhizome.text.table.SavedTable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,20 +29,36 @@ final class RowInputs {
   /** The parameter by which MLServer decodes a request and its inputs. */
   private static final String CONTENT_TYPE = "content_type";
 
+  private static final int MAX_BYTES_PER_CHAR = 3;
+
   private final SavedTable table;
   private final SavedNumbers numbers;
-  private final Map<TensorMetadata, List<Integer>> columnsByInput = new LinkedHashMap<>();
+  private final List<Input> inputs = new ArrayList<>();
+
+  /** The request of each row, without its data. */
+  private final ModelInferRequest emptyRequest;
+
+  /** The start of a message about each column. */
+  private final List<String> subjects;
+
+  /** True if only the conversion of each row can tell whether the model takes it. */
+  private boolean hasDoubt;
 
   /** One warning for each text column with a cell such as NA, which may be a category or none. */
   private final Map<Integer, String> warningsByColumn = new TreeMap<>();
 
   private final Map<Integer, UnknownCategories> unknownByColumn = new TreeMap<>();
 
+  private record Input(String datatype, List<Integer> columns) {}
+
   /** Finds the columns of each input. */
   RowInputs(SavedTable table, ModelMetadataResponse model, ModelColumns taken) {
     List<String> names = taken.names();
     this.table = table;
     this.numbers = new SavedNumbers(table.name(), table.separator());
+    this.subjects =
+        table.columns().stream().map(name -> "column " + Excerpt.of(name) + ":").toList();
+    ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
     for (TensorMetadata input : model.getInputsList()) {
       List<Integer> columns;
       if (model.getInputsCount() > 1
@@ -65,11 +82,31 @@ final class RowInputs {
                     model.getName(),
                     input.getShapeList()));
       }
-      columnsByInput.put(input, columns);
+      inputs.add(new Input(input.getDatatype(), columns));
+      describe(input, columns.size(), request);
+      hasDoubt |= !Set.of("BYTES", "FP32", "FP64").contains(input.getDatatype());
       Set<String> known = taken.categories().get(input.getName());
       if (known != null) {
         unknownByColumn.put(columns.get(0), new UnknownCategories(known));
       }
+    }
+    this.emptyRequest = request.build();
+  }
+
+  private static void describe(
+      TensorMetadata input, int columns, ModelInferRequest.Builder request) {
+    var tensor =
+        request
+            .addInputsBuilder()
+            .setName(input.getName())
+            .setDatatype(input.getDatatype())
+            .putAllParameters(input.getParametersMap())
+            .addShape(1);
+    input.getShapeList().stream()
+        .skip(1)
+        .forEach(size -> tensor.addShape(size == -1 ? columns : size));
+    if (input.containsParameters(CONTENT_TYPE)) {
+      request.putParameters(CONTENT_TYPE, text("pd"));
     }
   }
 
@@ -109,7 +146,7 @@ final class RowInputs {
 
   /** Returns whether an input takes several columns, so that their order matters. */
   boolean hasMatrix() {
-    return columnsByInput.values().stream().anyMatch(columns -> columns.size() > 1);
+    return inputs.stream().anyMatch(input -> input.columns().size() > 1);
   }
 
   private static long width(TensorMetadata input) {
@@ -142,7 +179,7 @@ final class RowInputs {
    * request.
    */
   void observe(TextRows.Row row) {
-    if (String.join("", row.cells()).strip().equals("```")) {
+    if (row.text().indexOf('`') >= 0 && String.join("", row.cells()).strip().equals("```")) {
       // It would pass for a row whose values are missing.
       throw new ConfigException(
           "%s:%d: is the end of a code block, and no row; delete the line"
@@ -150,14 +187,22 @@ final class RowInputs {
     }
     unknownByColumn.forEach(
         (column, unknown) -> unknown.observe(row.cells().get(column), row.line()));
-    columnsByInput.forEach(
-        (input, columns) -> {
-          if (!input.getDatatype().equals(Datatype.BYTES.name())) {
-            columns.forEach(column -> numbers.observe(row.cells().get(column).strip()));
-          } else {
-            columns.forEach(column -> observeText(row, column));
-          }
-        });
+    for (Input input : inputs) {
+      boolean ofTexts = input.datatype().equals(Datatype.BYTES.name());
+      for (int column : input.columns()) {
+        String cell = row.cells().get(column);
+        if (ofTexts) {
+          observeText(row, column);
+        } else if (!numbers.observe(cell)) {
+          hasDoubt |= !SavedNumbers.isMissing(cell) && !isTruth(cell);
+        }
+      }
+    }
+  }
+
+  /** Returns false if {@link #toRequest} surely takes each row that was observed. */
+  boolean mayRefuseRows() {
+    return hasDoubt || !numbers.areAllClear();
   }
 
   private void observeText(TextRows.Row row, int column) {
@@ -187,37 +232,38 @@ final class RowInputs {
    * Returns a row's request. Throws {@link ConfigException} for a cell that the model cannot take.
    */
   ModelInferRequest.Builder toRequest(TextRows.Row row) {
-    ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
-    columnsByInput.forEach(
-        (input, columns) -> {
-          var tensor =
-              request
-                  .addInputsBuilder()
-                  .setName(input.getName())
-                  .setDatatype(input.getDatatype())
-                  .putAllParameters(input.getParametersMap())
-                  .addShape(1);
-          if (input.containsParameters(CONTENT_TYPE)) {
-            request.putParameters(CONTENT_TYPE, text("pd"));
-          }
-          input.getShapeList().stream()
-              .skip(1)
-              .forEach(size -> tensor.addShape(size == -1 ? columns.size() : size));
-          columns.forEach(
-              column -> add(tensor.getContentsBuilder(), input.getDatatype(), row, column));
-        });
+    ModelInferRequest.Builder request = emptyRequest.toBuilder();
+    for (Input input : inputs) {
+      ByteBuffer data = ByteBuffer.allocate(mostBytes(input, row)).order(ByteOrder.LITTLE_ENDIAN);
+      for (int column : input.columns()) {
+        add(data, input.datatype(), row, column);
+      }
+      request.addRawInputContents(ByteString.copyFrom(data.array(), 0, data.position()));
+    }
     return request;
   }
 
-  private void add(
-      InferTensorContents.Builder contents, String datatype, TextRows.Row row, int column) {
+  private static int mostBytes(Input input, TextRows.Row row) {
+    int bytes = Long.BYTES * input.columns().size();
+    if (input.datatype().equals(Datatype.BYTES.name())) {
+      for (int column : input.columns()) {
+        bytes += MAX_BYTES_PER_CHAR * row.cells().get(column).length();
+      }
+    }
+    return bytes;
+  }
+
+  private void add(ByteBuffer data, String datatype, TextRows.Row row, int column) {
     switch (datatype) {
-      case "BYTES" -> contents.addBytesContents(ByteString.copyFromUtf8(row.cells().get(column)));
-      case "FP32" -> contents.addFp32Contents((float) number(row, column));
-      case "FP64" -> contents.addFp64Contents(number(row, column));
-      case "INT64" -> contents.addInt64Contents(id(row, column));
-      case "INT32" -> contents.addIntContents((int) whole(row, column, Integer.MAX_VALUE));
-      case "BOOL" -> contents.addBoolContents(whole(row, column, 1) != 0);
+      case "BYTES" -> {
+        byte[] text = row.cells().get(column).getBytes(StandardCharsets.UTF_8);
+        data.putInt(text.length).put(text);
+      }
+      case "FP32" -> data.putFloat((float) number(row, column));
+      case "FP64" -> data.putDouble(number(row, column));
+      case "INT64" -> data.putLong(id(row, column));
+      case "INT32" -> data.putInt((int) whole(row, column, Integer.MAX_VALUE));
+      case "BOOL" -> data.put((byte) (whole(row, column, 1) == 0 ? 0 : 1));
       default ->
           throw new ConfigException(
               "a table cannot fill an input of %s; pass one JSON request on each line"
@@ -225,15 +271,18 @@ final class RowInputs {
     }
   }
 
+  private static boolean isTruth(String cell) {
+    return cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false");
+  }
+
   private double number(TextRows.Row row, int column) {
-    String cell = row.cells().get(column).strip();
-    if (cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false")) {
+    String cell = row.cells().get(column);
+    if (isTruth(cell)) {
       return cell.equalsIgnoreCase("true") ? 1 : 0;
     }
     return SavedNumbers.isMissing(cell)
         ? Double.NaN
-        : numbers.parse(
-            cell, row.line(), "column " + Excerpt.of(table.columns().get(column)) + ":");
+        : numbers.parse(cell, row.line(), subjects.get(column));
   }
 
   /** Plain digits keep all 64 bits. Any other spelling passes through FP64. */

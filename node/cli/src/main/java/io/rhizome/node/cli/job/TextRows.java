@@ -4,6 +4,7 @@ package io.rhizome.node.cli.job;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,9 @@ interface TextRows {
     String id() {
       CRC32 checksum = new CRC32();
       checksum.update(text.getBytes(StandardCharsets.UTF_8));
-      return ownId.isEmpty() ? "text-%08x".formatted(checksum.getValue()) : ownId;
+      return ownId.isEmpty()
+          ? "text-" + HexFormat.of().toHexDigits((int) checksum.getValue())
+          : ownId;
     }
   }
 }

@@ -21,7 +21,7 @@ public final class ProgressBar implements UploadProgress {
     return new ProgressBar(err, Boolean.getBoolean("rhizome.terminal"));
   }
 
-  boolean isVisible() {
+  public boolean isVisible() {
     return terminal;
   }
 

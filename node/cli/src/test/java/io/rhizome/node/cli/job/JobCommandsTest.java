@@ -18,6 +18,8 @@ import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -428,6 +430,34 @@ class JobCommandsTest {
             3,,,,no id,,
             """);
     assertThat(job("results", "a", "--csv", "--out", "x").status()).isEqualTo(2);
+  }
+
+  @Test
+  void likeAnswersTravelTogetherAndKeepTheirOwnItemsIdsAndValues() throws Exception {
+    existing("a", 300);
+    List<String> expected =
+        new ArrayList<>(List.of("item,id,result,score,error,truncated,version"));
+    for (int item = 0; item < 300; item++) {
+      String id = item % 7 == 0 ? "" : "row-" + item;
+      if (item % 50 == 9) {
+        node.jobs.failItem("a", item, "bad");
+        expected.add(item + ",,,,bad,,");
+      } else if (item % 50 != 20) {
+        ByteBuffer value =
+            ByteBuffer.allocate(Float.BYTES).order(ByteOrder.LITTLE_ENDIAN).putFloat(0, item);
+        node.jobs.answer(
+            "a",
+            item,
+            answer().toBuilder()
+                .setId(id)
+                .setModelVersion("" + (1 + item / 100))
+                .setRawOutputContents(0, ByteString.copyFrom(value))
+                .build());
+        expected.add("%d,%s,%d.0,,,,%d".formatted(item, id, item, 1 + item / 100));
+      }
+    }
+
+    assertThat(job("results", "a", "--csv").out().lines()).containsExactlyElementsOf(expected);
   }
 
   private static ModelInferResponse classified(String id, String element) {

@@ -10,6 +10,8 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,9 +60,16 @@ class RowInputsTest {
     return all;
   }
 
+  private static ByteBuffer data(ModelInferRequest row, int input) {
+    return row.getRawInputContents(input)
+        .asReadOnlyByteBuffer()
+        .slice()
+        .order(ByteOrder.LITTLE_ENDIAN);
+  }
+
   private String matrix(String table, String... names) throws IOException {
     return items(table, "X:FP32[-1,2]", names).stream()
-        .map(item -> item.getInputs(0).getContents().getFp32ContentsList())
+        .map(item -> List.of(data(item, 0).getFloat(0), data(item, 0).getFloat(Float.BYTES)))
         .toList()
         .toString();
   }
@@ -116,19 +125,40 @@ class RowInputsTest {
     ModelInferRequest row = items("city,age\nOslo,31\n", "age:FP64[-1,1] city:BYTES[-1,1]").get(0);
 
     assertThat(row.getInputs(0).getShapeList()).containsExactly(1L, 1L);
-    assertThat(row.getInputs(0).getContents().getFp64Contents(0)).isEqualTo(31);
-    assertThat(row.getInputs(1).getContents().getBytesContents(0).toStringUtf8()).isEqualTo("Oslo");
+    assertThat(data(row, 0).getDouble()).isEqualTo(31);
+    assertThat(row.getRawInputContents(1).toStringUtf8()).isEqualTo("\4\0\0\0Oslo");
   }
 
   @Test
   void keepsAllDigitsOfALongId() throws IOException {
-    assertThat(
-            items("a\n1152921504606846977\n", "a:INT64[-1,1]")
-                .get(0)
-                .getInputs(0)
-                .getContents()
-                .getInt64ContentsList())
-        .containsExactly((1L << 60) + 1);
+    ModelInferRequest row = items("a\n1152921504606846977\n", "a:INT64[-1,1]").get(0);
+
+    assertThat(data(row, 0).getLong()).isEqualTo((1L << 60) + 1);
+  }
+
+  @Test
+  void readsAnUnclearNumberAsTheRestOfTheFileShows() throws IOException {
+    assertThat(matrix("a;b\n1.234;-1,234\n0;-0,125\n"))
+        .isEqualTo("[[1234.0, -1.234], [0.0, -0.125]]");
+    assertThat(matrix("a;b\n1.234;-1,234\n0;1000.125\n"))
+        .isEqualTo("[[1.234, -1234.0], [0.0, 1000.125]]");
+  }
+
+  @Test
+  void refusesAnUnclearNumberWhenTheTableIsOpened() throws IOException {
+    Path file = Files.writeString(dir.resolve("in.csv"), "a;b\n1.234;2.5\n0;2,5\n");
+    ModelMetadataResponse.Builder model = ModelMetadataResponse.newBuilder();
+    model.addInputsBuilder().setName("X").setDatatype("FP64").addShape(-1).addShape(2);
+
+    assertThatThrownBy(
+            () ->
+                JobInputs.open(
+                    file.toString(),
+                    "",
+                    InputStream.nullInputStream(),
+                    model::build,
+                    warnings::add))
+        .hasMessageContaining("in.csv:2: column 'a': '1.234' may have decimals or thousands");
   }
 
   @Test

@@ -21,14 +21,18 @@ final class JsonForm {
    */
   static void check(ModelInferResponse response, OutputForms forms)
       throws IOException, MalformedException {
-    if (response.getRawOutputContentsCount() != response.getOutputsCount()) {
-      throw new IOException("raw_output_contents: not one entry for each output");
-    }
+    requireRawContents(response);
     for (int i = 0; i < response.getOutputsCount(); i++) {
       String name = response.getOutputs(i).getName();
       if (!forms.binary(name)) {
         check(name, response.getOutputs(i).getDatatype(), response.getRawOutputContents(i));
       }
+    }
+  }
+
+  static void requireRawContents(ModelInferResponse response) throws IOException {
+    if (response.getRawOutputContentsCount() != response.getOutputsCount()) {
+      throw new IOException("raw_output_contents: not one entry for each output");
     }
   }
 
