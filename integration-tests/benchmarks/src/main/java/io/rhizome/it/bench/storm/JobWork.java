@@ -19,6 +19,9 @@ import java.util.stream.IntStream;
 final class JobWork {
   private static final int ITEMS = 40;
 
+  /** A job of so many rows has blocks of four, and a last one of three. */
+  private static final int ITEMS_IN_BLOCKS = 2_403;
+
   /** A chat item takes seconds, so that faults find jobs running. */
   private static final int LEAST_TOKENS = 60;
 
@@ -37,7 +40,7 @@ final class JobWork {
   private final AtomicInteger latestVersion = new AtomicInteger();
 
   /** A job. Its version is the only one that may answer, or 0 if its name decides. */
-  record Job(int number, long submittedMillis, int version) {
+  record Job(int number, long submittedMillis, int version, int items) {
     String id() {
       return "job-" + number;
     }
@@ -65,7 +68,7 @@ final class JobWork {
     }
 
     int input(int item) {
-      return Answers.input(number * ITEMS + item);
+      return Answers.input(number * ITEMS_IN_BLOCKS + item);
     }
   }
 
@@ -107,7 +110,8 @@ final class JobWork {
     int number = numbers.getAndIncrement();
     // Every other job of tensors asks for version 2. One for version 1 would outlive its copies.
     int version = number % 4 == 0 && latestVersion.get() == 2 ? 2 : 0;
-    Job job = new Job(number, history.nowMillis(), version);
+    int items = number % 8 == 2 && mesh.hasBlocks() ? ITEMS_IN_BLOCKS : ITEMS;
+    Job job = new Job(number, history.nowMillis(), version, items);
     String path =
         "/v1/jobs?model=%s&id=%s&expires=%ds%s"
             .formatted(
@@ -115,7 +119,7 @@ final class JobWork {
                 job.id(),
                 retention.toSeconds(),
                 version == 0 ? "" : "&version=" + version);
-    String lines = IntStream.range(0, ITEMS).mapToObj(job::line).collect(Collectors.joining("\n"));
+    String lines = IntStream.range(0, items).mapToObj(job::line).collect(Collectors.joining("\n"));
     NodeCalls.Reply reply = mesh.at(host).post(path, lines);
     history.note(job.id() + " at " + host + ": " + (reply.isOk() ? "accepted" : reply.describe()));
     if (reply.isOk()) {
@@ -148,11 +152,11 @@ final class JobWork {
       return Optional.of(reply.describe());
     }
     List<String> results = reply.body().lines().toList();
-    if (results.size() != ITEMS) {
-      return Optional.of(results.size() + " results for " + ITEMS + " items");
+    if (results.size() != job.items()) {
+      return Optional.of(results.size() + " results for " + job.items() + " items");
     }
     int oldest = Integer.MAX_VALUE;
-    for (int item = 0; item < ITEMS; item++) {
+    for (int item = 0; item < job.items(); item++) {
       JsonNode result = NodeCalls.parse(results.get(item));
       if (!job.isRight(item, result)) {
         return Optional.of(

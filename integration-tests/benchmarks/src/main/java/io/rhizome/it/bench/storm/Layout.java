@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
  * site b   b1  b2*       the pipeline and its broker; a pinned copy at b1
  * site c   c1            an engine
  * site d   d1            behind a NAT, and outside the residency zone; a pinned copy
- *                        * runs the last release in a storm
+ *                        * runs the last release in a storm with an odd seed
  * </pre>
  */
 final class Layout {

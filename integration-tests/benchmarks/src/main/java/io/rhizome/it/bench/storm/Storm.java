@@ -32,7 +32,7 @@ final class Storm {
     return Trial.run(
         checkout,
         "seed-" + seed,
-        StormMesh.Purpose.STORM,
+        seed % 2 == 0 ? StormMesh.Purpose.STORM_OF_ONE_RELEASE : StormMesh.Purpose.STORM,
         JOB_RETENTION,
         (mesh, workload, history) -> {
           workload.startRolloutAfter(length.dividedBy(4));

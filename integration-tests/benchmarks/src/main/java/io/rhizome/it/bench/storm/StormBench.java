@@ -54,7 +54,7 @@ public final class StormBench extends RowBenchmark {
           repeatable: a seed gives the same history twice. daemon_share: the lines of the daemon
           that ran. speedup: virtual over real time.
         real: %d times, seven node processes at four sites get %d minutes of faults, from first_seed on.
-          One node is behind a NAT, three share a job store, and two run the last release. Clients send
+          One node is behind a NAT, three share a job store, and with an odd seed two run the last release. Clients send
           tensors, chats, jobs and MQTT messages, while operators write policy, revoke keys and roll
           out a version. Processes, links, disks, clocks, engines, the broker and the webhook fail,
           alone and in pairs. real_violations: the broken invariants, during the faults and after.

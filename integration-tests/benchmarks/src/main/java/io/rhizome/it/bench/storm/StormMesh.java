@@ -55,6 +55,8 @@ final class StormMesh implements AutoCloseable {
   enum Purpose {
     /** Disks and clocks can fail, and two nodes run the last release. */
     STORM,
+    /** Disks and clocks can fail. All nodes run this build, so they write its newest formats. */
+    STORM_OF_ONE_RELEASE,
     /** All nodes run this build, and their heaps are resident from the start. */
     SOAK
   }
@@ -123,6 +125,9 @@ final class StormMesh implements AutoCloseable {
 
     attachEngines();
     if (purpose == Purpose.STORM) {
+      useLastRelease(mesh.checkout());
+    }
+    if (purpose != Purpose.SOAK) {
       prepareForFaults(mesh.checkout());
     } else {
       // Otherwise a heap of fixed size would look like growth while its pages are first used.
@@ -147,13 +152,16 @@ final class StormMesh implements AutoCloseable {
     }
   }
 
-  private void prepareForFaults(Checkout checkout) throws IOException, InterruptedException {
+  private void useLastRelease(Checkout checkout) throws IOException, InterruptedException {
     Path launcher =
         new ReleasedDistribution(checkout).unpackInto(mesh.directory().resolve("last-release"));
     Layout.LAST_RELEASE.forEach(host -> node(host).process().useLauncher(launcher));
     for (String host : Layout.FOUNDERS) {
       writeAsLastRelease(node(host).process().directory());
     }
+  }
+
+  private void prepareForFaults(Checkout checkout) throws IOException, InterruptedException {
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
     for (String host : Layout.NEW_FOUNDERS) {
       NodeProcess process = node(host).process();
@@ -218,6 +226,11 @@ final class StormMesh implements AutoCloseable {
         .filter(host -> node(host).name().equals(name))
         .findFirst()
         .orElse(name);
+  }
+
+  /** Returns true if the nodes store large jobs in blocks, which the last release cannot read. */
+  boolean hasBlocks() {
+    return purpose != Purpose.STORM;
   }
 
   /** Returns true if the node of a name such as node-1 runs the last release. */

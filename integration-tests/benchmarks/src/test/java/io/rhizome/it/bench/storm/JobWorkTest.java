@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class JobWorkTest {
   @Test
   void chatJobsHaveTheirOwnModelSoThatTheirEndIsNoDrift() throws IOException {
-    JobWork.Job chats = new JobWork.Job(1, 0, 0);
+    JobWork.Job chats = new JobWork.Job(1, 0, 0, 1);
 
     assertThat(NodeCalls.parse(chats.line(0)).at("/body/model").asText())
         .isEqualTo(chats.model())
@@ -19,8 +19,8 @@ final class JobWorkTest {
 
   @Test
   void aResultMustBeOfAPermittedVersion() throws IOException {
-    JobWork.Job byName = new JobWork.Job(0, 0, 0);
-    JobWork.Job ofVersion = new JobWork.Job(0, 0, 2);
+    JobWork.Job byName = new JobWork.Job(0, 0, 0, 1);
+    JobWork.Job ofVersion = new JobWork.Job(0, 0, 2, 1);
 
     assertThat(byName.isRight(0, result(byName, 1))).isTrue();
     assertThat(byName.isRight(0, result(byName, 3))).as("never pushed").isFalse();
