@@ -26,6 +26,7 @@ import io.rhizome.it.bench.telemetry.TelemetryBench;
 import io.rhizome.it.bench.tiers.TiersBench;
 import io.rhizome.it.bench.upkeep.UpkeepBench;
 import io.rhizome.it.bench.wan.WanBench;
+import io.rhizome.it.bench.wide.WideBench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,6 +98,7 @@ public final class Bench {
         new TelemetryBench(scale),
         new ServeBench(scale),
         new PoolBench(scale),
+        new WideBench(scale),
         new FleetBench(scale),
         new UpkeepBench(scale),
         new HouseholdBench(scale),

@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Measures the accuracy of a text model pulled from the hub. */
-final class MinilmRow implements ServeRow {
-  static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
+public final class MinilmRow implements ServeRow {
+  public static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
   private static final int HTTP_OK = 200;
   private static final int TEXTS_A_REQUEST = 8;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
@@ -44,6 +44,11 @@ final class MinilmRow implements ServeRow {
 
   @Override
   public Optional<String> skipReason() throws InterruptedException {
+    return findHubFault();
+  }
+
+  /** Returns why the model cannot be pulled; empty if it can. */
+  public static Optional<String> findHubFault() throws InterruptedException {
     String hub = System.getenv().getOrDefault("HF_ENDPOINT", "https://huggingface.co");
     URI address = URI.create(hub + "/api/models/" + REPOSITORY + "/revision/main");
     try {
