@@ -4,6 +4,8 @@ package io.rhizome.node.engines;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.channel.EventLoop;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.context.OllamaContexts;
 import io.rhizome.node.engines.context.OllamaModel;
 import io.rhizome.node.engines.continuation.TurnProbes;
@@ -17,12 +19,12 @@ import io.rhizome.node.engines.queue.EngineQueue;
 import io.rhizome.node.engines.queue.ProgressWatch;
 import io.rhizome.node.engines.tenants.PromptCaches;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
@@ -139,6 +141,7 @@ final class AttachedEngine {
    */
   void tick(Runnable onChange, Predicate<String> servedElsewhere) {
     tickQueues();
+    noteChunks();
     watchProgress(onChange, servedElsewhere);
     giveUpIfStopped();
     unloadIfWanted();
@@ -287,7 +290,13 @@ final class AttachedEngine {
     applyReport(inspector.inspect(false).join());
   }
 
+  /** Takes the queues' chunks as a sign of health. Tokens thus need not wait for this lock. */
+  private synchronized void noteChunks() {
+    queues.values().forEach(queue -> queue.takeChunkNanos().ifPresent(health::onBytes));
+  }
+
   private synchronized boolean applyReport(EngineReport found) {
+    noteChunks();
     health.onReport(clock.getAsLong(), found, running);
     EngineReport report = health.report();
     if (report.equals(known.report())) {
@@ -400,15 +409,17 @@ final class AttachedEngine {
   /** The requests that one slot of the engine runs, one after the other, for one answer. */
   interface Turn {
     StreamHandle start(
-        BiFunction<EngineRequest, EngineListener, StreamHandle> engine, EngineListener reply);
+        BiFunction<EngineRequest, ResponseListener, StreamHandle> engine,
+        ResponseListener listener);
   }
 
   /** Sends a request for a model that it serves, when the engine has a slot for it. */
   StreamHandle send(
-      EngineModel model, EngineRequest request, Requester requester, EngineListener reply) {
+      EngineModel model, EngineRequest request, Requester requester, ResponseListener listener) {
     return EnginePaths.runsModel(request)
-        ? send(model, request, requester, (engine, answer) -> engine.apply(request, answer), reply)
-        : sendNow(http.currentLoop(), request, reply);
+        ? send(
+            model, request, requester, (engine, answer) -> engine.apply(request, answer), listener)
+        : sendNow(http.currentLoop(), request, listener);
   }
 
   /** Starts the turn for a request when the engine has a slot for it. */
@@ -417,14 +428,14 @@ final class AttachedEngine {
       EngineRequest request,
       Requester requester,
       Turn turn,
-      EngineListener reply) {
+      ResponseListener listener) {
     // Any loop may admit a waiting request. Its tokens must still arrive on the loop of its client.
     EventLoop loop = http.currentLoop();
     PromptCaches separate =
         promptCaches.computeIfAbsent(model.ownName(), name -> new PromptCaches());
     // Only a server that the node started for a GGUF model is never probed for its kind.
     EngineKind kind = Objects.requireNonNullElse(known.report().kind(), EngineKind.LLAMA_CPP);
-    BiFunction<EngineRequest, EngineListener, StreamHandle> direct =
+    BiFunction<EngineRequest, ResponseListener, StreamHandle> direct =
         (sent, answer) -> sendNow(loop, sent, answer);
     return queues
         .computeIfAbsent(
@@ -436,11 +447,11 @@ final class AttachedEngine {
             queued ->
                 turn.start(
                     (sent, answer) -> separate.send(kind, model, sent, requester, direct, answer),
-                    forecaster.follow(model, requester.prompt(), queued)),
-            reply);
+                    forecaster.follow(model, requester, queued)),
+            listener);
   }
 
-  private StreamHandle sendNow(EventLoop loop, EngineRequest request, EngineListener reply) {
+  private StreamHandle sendNow(EventLoop loop, EngineRequest request, ResponseListener listener) {
     boolean full;
     synchronized (this) {
       if (running == 0) {
@@ -451,35 +462,24 @@ final class AttachedEngine {
     }
     if (full) {
       String why = "the engine has " + MAX_RUNNING + " requests already";
-      return new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0).report(reply);
+      return listener.refuse(new ServingError(ErrorCode.OVERLOADED, why));
     }
-    return http.send(loop, settings.address(), settings.key(), request, new WatchedReply(reply));
+    return http.send(
+        loop, settings.address(), settings.key(), request, new WatchedResponse(listener));
   }
 
-  /** Forwards a response, and takes it as a sign of the engine's health. */
-  private final class WatchedReply implements EngineListener {
-    private final EngineListener reply;
-
-    WatchedReply(EngineListener reply) {
-      this.reply = reply;
+  /** Takes the head and the end of a response as signs of the engine's health. */
+  private final class WatchedResponse extends ForwardingListener {
+    WatchedResponse(ResponseListener listener) {
+      super(listener);
     }
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
-      onBytes();
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      onBytes();
-      reply.onChunk(bytes);
-    }
-
-    private void onBytes() {
       synchronized (AttachedEngine.this) {
         health.onBytes(clock.getAsLong());
       }
+      super.onHead(status, headers);
     }
 
     @Override
@@ -487,18 +487,18 @@ final class AttachedEngine {
       synchronized (AttachedEngine.this) {
         running--;
       }
-      reply.onCompleted();
+      super.onCompleted();
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       synchronized (AttachedEngine.this) {
         running--;
-        if (failure.kind() != EngineFailure.Kind.CANCELLED) {
+        if (failure.code() != ErrorCode.CANCELLED) {
           health.probeSoon(clock.getAsLong());
         }
       }
-      reply.onFailed(failure);
+      super.onFailed(failure);
     }
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.engines.context.FittedChat;
 import io.rhizome.node.engines.context.FittedTexts;
@@ -15,14 +17,13 @@ import io.rhizome.node.engines.translate.OllamaRequest;
 import io.rhizome.node.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.engine.AdaptedRequest;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.RequestBody;
 import io.rhizome.node.serving.engine.Requester;
 import io.rhizome.node.serving.engine.ResponseOrigin;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -53,10 +54,10 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
     // Ollama's cloud refuses what is too long.
     boolean cuts = kind == EngineKind.OLLAMA && !offer.model().origin().isRemote();
     boolean embeds = request.method().equals("POST") && EMBEDDINGS.contains(request.route());
-    BiFunction<EngineRequest, EngineListener, StreamHandle> engine =
+    BiFunction<EngineRequest, ResponseListener, StreamHandle> engine =
         embeds
             ? fittingTexts(request, offer, kind, requester)
-            : (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply);
+            : (sent, listener) -> offer.engine().send(offer.model(), sent, requester, listener);
     if (Translator.isOllama(request)
         ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
         : kind == EngineKind.OLLAMA
@@ -90,19 +91,19 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
       own = OllamaRequest.read(request, model.shown().thinks(), requester, wall()).orElse(null);
     } catch (MalformedException e) {
       String why = String.valueOf(e.getMessage());
-      return AdaptedRequest.failing(
-          request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
+      return AdaptedRequest.failing(request, new ServingError(ErrorCode.UNSUITABLE, why));
     }
     if (own == null) {
-      return AdaptedRequest.failing(request, EngineFailure.noMemory());
+      return AdaptedRequest.failing(request, ServingError.noMemory());
     }
     AttachedEngine.Turn turn =
-        (engine, reply) -> new FittedChat(own, model, requester, threads, engine, reply).start();
+        (engine, listener) ->
+            new FittedChat(own, model, requester, threads, engine, listener).start();
     return through(
         adapted, answer -> offer.engine().send(offer.model(), request, requester, turn, answer));
   }
 
-  private BiFunction<EngineRequest, EngineListener, StreamHandle> fittingTexts(
+  private BiFunction<EngineRequest, ResponseListener, StreamHandle> fittingTexts(
       EngineRequest asked, Offer offer, @Nullable EngineKind kind, Requester requester) {
     Boolean truncate = Fields.Survey.of(asked.body()).truncate();
     FittedTexts.Engine engine =
@@ -112,16 +113,16 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
             kind == EngineKind.OLLAMA
                 ? offer.engine().ollamaModel(offer.model()).askLoadedTokens()
                 : () -> CompletableFuture.completedFuture(offer.model().contextTokens()),
-            (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply));
-    return (sent, reply) ->
-        new FittedTexts(engine, asked, truncate, sent, requester, reply).start();
+            (sent, listener) -> offer.engine().send(offer.model(), sent, requester, listener));
+    return (sent, listener) ->
+        new FittedTexts(engine, asked, truncate, sent, requester, listener).start();
   }
 
   /** Returns a request that reaches the engine in another way. */
   private static AdaptedRequest through(
-      AdaptedRequest adapted, Function<EngineListener, StreamHandle> engine) {
+      AdaptedRequest adapted, Function<ResponseListener, StreamHandle> engine) {
     return new AdaptedRequest(
-        adapted.request(), (unused, reply) -> adapted.relay().start(engine, reply));
+        adapted.request(), (unused, listener) -> adapted.relay().start(engine, listener));
   }
 
   private InstantSource wall() {
@@ -134,28 +135,28 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
         dialect(kind),
         kind == EngineKind.OLLAMA,
         offer.engine().turnProbes,
-        (large, request, requester, reply) -> {
+        (large, request, requester, listener) -> {
           DeferredCall call = new DeferredCall();
           try {
-            threads.execute(large, () -> call.set(send(request.get(), offer, requester, reply)));
+            threads.execute(large, () -> call.set(send(request.get(), offer, requester, listener)));
           } catch (RejectedExecutionException e) {
-            return EngineFailure.noMemory().report(reply);
+            return listener.refuse(ServingError.noMemory());
           }
           return call;
         });
   }
 
   private StreamHandle send(
-      EngineRequest request, Offer offer, Requester requester, EngineListener reply) {
+      EngineRequest request, Offer offer, Requester requester, ResponseListener listener) {
     try {
       AdaptedRequest adapted = adapt(request, offer, requester);
       EngineRequest sent = adapted.request();
       return adapted
           .relay()
-          .start(answer -> offer.engine().send(offer.model(), sent, requester, answer), reply);
+          .start(answer -> offer.engine().send(offer.model(), sent, requester, answer), listener);
     } catch (MalformedException e) {
       String why = String.valueOf(e.getMessage());
-      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
+      return listener.refuse(new ServingError(ErrorCode.UNSUITABLE, why));
     }
   }
 

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.engines.context.ContextErrors;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.AdaptedRequest;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -43,14 +43,14 @@ final class EngineAttempts implements StreamHandle {
   private EngineRequest request;
   private final Requester requester;
   private final EngineAdapter adapter;
-  private final EngineListener reply;
+  private final ResponseListener listener;
   private final SerialContext context =
       new SerialContext(error -> log.error("unexpected error in an engine attempt", error));
 
   private StreamHandle current = StreamHandle.NONE;
-  private @Nullable EngineFailure failed;
+  private @Nullable ServingError failed;
   private int allowed;
-  private boolean answering;
+
   private boolean cancelled;
 
   /**
@@ -66,7 +66,7 @@ final class EngineAttempts implements StreamHandle {
       EngineRequest request,
       Requester requester,
       EngineAdapter adapter,
-      EngineListener reply) {
+      ResponseListener listener) {
     this.adapter = adapter;
     this.offers = offers.iterator();
     this.onAnswered = onAnswered;
@@ -74,7 +74,7 @@ final class EngineAttempts implements StreamHandle {
     // The only engine need not wait for others.
     this.request = alone && offers.size() == 1 ? request.insisting().insisting() : request;
     this.requester = requester;
-    this.reply = reply;
+    this.listener = listener;
   }
 
   void start() {
@@ -88,7 +88,7 @@ final class EngineAttempts implements StreamHandle {
       EngineRequest ofRound = request;
       adapter.threads().execute(request.isLarge(), () -> adapt(ofRound, offer));
     } catch (RejectedExecutionException e) {
-      reply.onFailed(EngineFailure.noMemory());
+      listener.onFailed(ServingError.noMemory());
     }
   }
 
@@ -98,15 +98,16 @@ final class EngineAttempts implements StreamHandle {
       AdaptedRequest adapted = adapter.adapt(ofRound, offer, requester);
       context.execute(() -> send(offer, adapted));
     } catch (MalformedException e) {
-      EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
-      context.execute(() -> reply.onFailed(failure));
+      ServingError failure =
+          new ServingError(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage()));
+      context.execute(() -> listener.onFailed(failure));
     }
   }
 
   private void send(Offer offer, AdaptedRequest adapted) {
     EngineRequest named = adapted.request();
     if (cancelled) {
-      reply.onFailed(new EngineFailure(Kind.CANCELLED, "cancelled by the caller", 0));
+      listener.onFailed(ServingError.cancelled());
     } else if (named.sharesBodyWith(request) || requester.reserve(named.body().length)) {
       current =
           adapted
@@ -116,21 +117,21 @@ final class EngineAttempts implements StreamHandle {
                   new Attempt(offer));
       current.request(allowed);
     } else {
-      reply.onFailed(EngineFailure.noMemory());
+      listener.onFailed(ServingError.noMemory());
     }
   }
 
   /** Ends a round in which no engine has answered. An engine that is full may answer later. */
-  private void endRound(EngineFailure failure) {
-    if (declining.isEmpty() || failure.kind() == Kind.OVERLOADED) {
-      reply.onFailed(failure);
+  private void endRound(ServingError failure) {
+    if (declining.isEmpty() || failure.code() == ErrorCode.OVERLOADED) {
+      listener.onFailed(failure);
     } else if (alone) {
       offers = declining.iterator();
       declining = new ArrayList<>();
       request = request.insisting();
       next();
     } else {
-      reply.onFailed(failure.because(Reason.ENGINE_DECLINED));
+      listener.onFailed(failure.because(Reason.ENGINE_DECLINED));
     }
   }
 
@@ -153,23 +154,22 @@ final class EngineAttempts implements StreamHandle {
   }
 
   /** Passes on the answer of one engine, or lets the next one try. */
-  private final class Attempt implements EngineListener {
+  private final class Attempt extends ForwardingListener {
     private final Offer offer;
+    private volatile boolean answering;
 
     Attempt(Offer offer) {
+      super(listener);
       this.offer = offer;
     }
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
-      context.execute(
-          () -> {
-            answering = true;
-            if (status < FIRST_ERROR_STATUS) {
-              onAnswered.accept(offer);
-            }
-            reply.onHead(status, withWeights(headers));
-          });
+      answering = true;
+      if (status < FIRST_ERROR_STATUS) {
+        onAnswered.accept(offer);
+      }
+      super.onHead(status, withWeights(headers));
     }
 
     /** Names the weights of an answer. Only an engine with the same ones continues a stream. */
@@ -178,31 +178,21 @@ final class EngineAttempts implements StreamHandle {
         return headers;
       }
       Map<String, String> all = new HashMap<>(headers);
-      all.put(StreamReply.WEIGHTS, offer.model().weights());
+      all.put(ResponseListener.WEIGHTS, offer.model().weights());
       return all;
     }
 
     @Override
-    public void onChunk(byte[] bytes) {
-      context.execute(() -> reply.onChunk(bytes));
-    }
-
-    @Override
-    public void onCompleted() {
-      context.execute(reply::onCompleted);
-    }
-
-    @Override
-    public void onFailed(EngineFailure given) {
+    public void onFailed(ServingError given) {
       context.execute(
           () -> {
-            EngineFailure failure = ContextErrors.withCode(request, given);
+            ServingError failure = ContextErrors.withCode(request, given);
             if (failure.reasons().contains(Reason.ENGINE_DECLINED)) {
               declining.add(offer);
             }
             failed = failed == null ? failure : failed.or(failure);
             if (answering || cancelled) {
-              reply.onFailed(failure);
+              listener.onFailed(failure);
             } else if (offers.hasNext()) {
               next();
             } else {

@@ -4,14 +4,17 @@ package io.rhizome.node.engines;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.probe.EngineHealth;
 import io.rhizome.node.engines.probe.EngineReport;
 import io.rhizome.node.engines.probe.EngineState;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
-import io.rhizome.node.serving.engine.TokenReader;
+import io.rhizome.node.serving.engine.Requester;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.RequestStats;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Prefill;
 import io.rhizome.scheduler.admission.EngineMemory;
@@ -183,35 +186,38 @@ final class EngineForecaster {
   /**
    * Begins to follow a request that goes to the engine now. Returns the listener for its answer.
    */
-  synchronized EngineListener follow(EngineModel model, Prompt prompt, EngineListener reply) {
+  synchronized ResponseListener follow(
+      EngineModel model, Requester requester, ResponseListener listener) {
     Listed listed = models.get(model.ownName());
-    return listed == null ? reply : new TimedAnswer(model, listed, prompt, reply);
+    return listed == null ? listener : new TimedResponse(model, listed, requester, listener);
   }
 
-  /** Forwards an answer, and times it if it has the engine to itself. */
-  private final class TimedAnswer implements EngineListener {
+  /** Times a response if it has the engine to itself. The request's statistics have its tokens. */
+  private final class TimedResponse extends ForwardingListener {
     private final String name;
     private final Listed model;
-    private final EngineListener reply;
     private final boolean loaded;
     private final Prefill prefill;
     private final long number;
     private final long sentNanos = clock.getAsLong();
 
-    /** Null if the answer is not timed. */
-    private @Nullable TokenReader tokens;
+    /** Null if the response is not timed. */
+    private final @Nullable RequestStats stats;
 
     private boolean succeeds;
-    private long firstChunkNanos;
-    private int chunks;
 
-    TimedAnswer(EngineModel served, Listed model, Prompt prompt, EngineListener reply) {
+    TimedResponse(
+        EngineModel served, Listed model, Requester requester, ResponseListener listener) {
+      super(listener);
+      Prompt prompt = requester.prompt();
       this.name = served.ownName();
       this.model = model;
-      this.reply = reply;
       loaded = isLoaded(served);
       prefill = new Prefill(prompt.bytes(), loaded ? prompt.sharedBytes(model.lastPrompt) : 0, 0);
-      tokens = running == 0 && !prompt.isEmpty() ? new TokenReader() : null;
+      stats = running == 0 && !prompt.isEmpty() ? requester.stats() : null;
+      if (stats != null) {
+        stats.readTokens();
+      }
       number = ++requests;
       running++;
       model.running++;
@@ -223,6 +229,7 @@ final class EngineForecaster {
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
+
       // A request without a prompt may have unloaded the model.
       succeeds = status < FIRST_ERROR_STATUS && prefill.bytes() > 0;
       if (succeeds && !loaded) {
@@ -230,28 +237,17 @@ final class EngineForecaster {
           model.answeredNanos = OptionalLong.of(clock.getAsLong());
         }
       }
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      if (tokens != null) {
-        if (chunks++ == 0) {
-          firstChunkNanos = clock.getAsLong();
-        }
-        tokens.read(bytes);
-      }
-      reply.onChunk(bytes);
+      super.onHead(status, headers);
     }
 
     @Override
     public void onCompleted() {
-      end(true);
-      reply.onCompleted();
+      end(0);
+      super.onCompleted();
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       ErrorResponse response = failure.response();
       if (!loaded
           && !succeeds
@@ -263,33 +259,46 @@ final class EngineForecaster {
         }
       }
       // People give up on slow answers, and those are the ones to learn from.
-      end(failure.kind() == EngineFailure.Kind.CANCELLED && chunks > MAX_CHUNKS_OF_WHOLE);
-      reply.onFailed(failure);
+      end(failure.code() == ErrorCode.CANCELLED ? MAX_CHUNKS_OF_WHOLE + 1 : Integer.MAX_VALUE);
+      super.onFailed(failure);
     }
 
-    private void end(boolean informative) {
+    /** Ends the response, which is a sample of the engine's speed if it had that many chunks. */
+    private void end(int fewestChunks) {
+      long nowNanos = clock.getAsLong();
+      boolean alone;
       synchronized (EngineForecaster.this) {
         running--;
         model.running--;
         if (succeeds && loaded) {
-          memory.onUsed(clock.getAsLong(), name);
+          memory.onUsed(nowNanos, name);
         }
-        if (succeeds && informative && tokens != null && number == requests) {
-          speeds.add(wallMillis.getAsLong(), name, model.sizeBytes, sample(tokens.output()));
-        }
+        alone = number == requests;
+      }
+      if (succeeds && alone && stats != null) {
+        stats.whenStreamEnded(
+            ended -> {
+              // The counts of a continued response include the tokens of another engine.
+              if (ended.chunks() >= fewestChunks && !ended.isContinued()) {
+                addSample(ended, nowNanos);
+              }
+            });
       }
     }
 
-    private EngineSpeeds.Sample sample(int reportedTokens) {
-      int count = reportedTokens < 0 ? chunks : reportedTokens;
+    private void addSample(RequestStats ended, long endedNanos) {
+      int count = (int) ended.outputTokens();
       boolean streamed =
-          chunks > MAX_CHUNKS_OF_WHOLE && (long) chunks * MAX_TOKENS_PER_CHUNK >= count;
-      return new EngineSpeeds.Sample(
-          loaded,
-          prefill,
-          streamed ? firstChunkNanos - sentNanos : 0,
-          clock.getAsLong() - sentNanos,
-          count);
+          ended.chunks() > MAX_CHUNKS_OF_WHOLE
+              && (long) ended.chunks() * MAX_TOKENS_PER_CHUNK >= count;
+      long totalNanos = endedNanos - sentNanos;
+      long firstNanos =
+          Math.min(totalNanos, ended.arrivedNanos() + ended.firstTokenNanos() - sentNanos);
+      EngineSpeeds.Sample sample =
+          new EngineSpeeds.Sample(loaded, prefill, streamed ? firstNanos : 0, totalNanos, count);
+      synchronized (EngineForecaster.this) {
+        speeds.add(wallMillis.getAsLong(), name, model.sizeBytes, sample);
+      }
     }
   }
 }

@@ -21,11 +21,12 @@ import io.rhizome.node.mesh.discovery.SystemInterfaces;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.decisions.Decisions;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
 import io.rhizome.node.serving.engine.UnloadRequest;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
@@ -125,8 +126,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     this.router =
         new EngineRouter(
             offers,
-            (model, request, reply, send) ->
-                new WeightsGate(weights, weightsProblems, model, request, reply, send),
+            (model, request, listener, send) ->
+                new WeightsGate(weights, weightsProblems, model, request, listener, send),
             advertiser,
             hosts,
             new TenantIsolation(ports.meshKey()),
@@ -418,12 +419,25 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   @Override
   public StreamHandle call(
-      String model, EngineRequest request, Requester requester, EngineListener reply) {
-    EngineListener watched =
-        UnloadRequest.matches(request)
-            ? new UnloadWatch(reply, () -> onUnloaded.accept(model))
-            : reply;
-    return router.call(model, request, requester, watched);
+      String model, EngineRequest request, Requester requester, ResponseListener listener) {
+    return router.call(
+        model,
+        request,
+        requester,
+        UnloadRequest.matches(request) ? watchUnload(model, listener) : listener);
+  }
+
+  /** Tells if the engine has agreed to {@code ollama stop}. */
+  private ResponseListener watchUnload(String model, ResponseListener listener) {
+    return new ForwardingListener(listener) {
+      @Override
+      public void onHead(int status, Map<String, String> headers) {
+        if (status == 200) {
+          onUnloaded.accept(model);
+        }
+        super.onHead(status, headers);
+      }
+    };
   }
 
   @Override
@@ -434,9 +448,9 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       ModelServer.Instance instance,
       EngineRequest request,
       Requester requester,
-      EngineListener reply) {
+      ResponseListener listener) {
     Offer offer = started.offer(model, manifest, server, instance);
-    return router.callAsTenant(model, List.of(offer), request, requester, reply);
+    return router.callAsTenant(model, List.of(offer), request, requester, listener);
   }
 
   @Override

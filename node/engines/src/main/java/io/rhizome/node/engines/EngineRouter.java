@@ -2,19 +2,20 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.engines.http.EngineHosts;
 import io.rhizome.node.engines.tenants.TenantIsolation;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
 import io.rhizome.node.serving.engine.ResponseOrigin;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.text.Excerpt;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,25 +58,25 @@ final class EngineRouter {
   }
 
   StreamHandle call(
-      String model, EngineRequest request, Requester requester, EngineListener reply) {
+      String model, EngineRequest request, Requester requester, ResponseListener listener) {
     List<Offer> allowed = new ArrayList<>();
-    EngineFailure refusal = EngineFailure.noEngine(model);
+    ServingError refusal = ServingError.noEngine(model);
     for (Offer offer : offers.of(model)) {
       Optional<String> denialReason = checkSite(offer, requester);
       if (denialReason.isEmpty()) {
         allowed.add(offer);
       } else {
-        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, denialReason.get(), 0);
+        refusal = new ServingError(ErrorCode.UNAVAILABLE, denialReason.get());
       }
     }
     if (allowed.isEmpty()) {
-      return refusal.report(reply);
+      return listener.refuse(refusal);
     }
     return gates
         .create(
             model,
             request,
-            reply,
+            listener,
             (fit, answer) -> callAsTenant(model, fit, request, requester, answer))
         .start(allowed);
   }
@@ -86,19 +87,19 @@ final class EngineRouter {
       List<Offer> candidates,
       EngineRequest request,
       Requester requester,
-      EngineListener reply) {
+      ResponseListener listener) {
     Supplier<StreamHandle> start =
         () ->
             isolation.call(
                 request,
                 requester,
-                reply,
+                listener,
                 (edited, answer) -> send(model, candidates, edited, requester, answer));
     DeferredCall call = new DeferredCall();
     try {
       threads.execute(request.isLarge(), () -> call.set(start.get()));
     } catch (RejectedExecutionException e) {
-      return EngineFailure.noMemory().report(reply);
+      return listener.refuse(ServingError.noMemory());
     }
     return call;
   }
@@ -126,7 +127,7 @@ final class EngineRouter {
       List<Offer> candidates,
       EngineRequest request,
       Requester requester,
-      EngineListener reply) {
+      ResponseListener listener) {
     onSend.run();
     List<Offer> open = new ArrayList<>(candidates);
     open.removeIf(offer -> !EnginePaths.allows(request, offer.engine().settings.scope().paths()));
@@ -134,7 +135,7 @@ final class EngineRouter {
       String why =
           "engines get only inference requests, not %s; an operator allows a further path with `rhizome engine add --path`"
               .formatted(Excerpt.of(request.method() + " " + request.path()));
-      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
+      return listener.refuse(new ServingError(ErrorCode.UNSUITABLE, why));
     }
     ResponseOrigin named = ResponseOrigin.inRequest(request).orElse(null);
     if (named != null) {
@@ -143,9 +144,9 @@ final class EngineRouter {
               .filter(offer -> origin(offer, model).engine().equals(named.engine()))
               .toList();
       if (keeping.isEmpty() && !request.insists() && isAtPeer(named, model)) {
-        return EngineFailure.declined(
-                "this node", model, "another node's engine keeps the response")
-            .report(reply);
+        return listener.refuse(
+            ServingError.engineDeclined(
+                "this node", model, "another node's engine keeps the response"));
       }
       open = keeping.isEmpty() ? open : keeping;
     }
@@ -167,7 +168,7 @@ final class EngineRouter {
             ? AttachedEngines.GPU_BUSY
             : needs.denialReason(first.model());
     if (!denialReason.isEmpty() && mayDecline) {
-      return EngineFailure.declined("the engine", model, denialReason).report(reply);
+      return listener.refuse(ServingError.engineDeclined("the engine", model, denialReason));
     }
     EngineAttempts attempts =
         new EngineAttempts(
@@ -177,7 +178,7 @@ final class EngineRouter {
             request,
             requester,
             new EngineAdapter(threads, offer -> origin(offer, model)),
-            reply);
+            listener);
     attempts.start();
     return attempts;
   }

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.EngineWeights.Own;
 import io.rhizome.node.engines.probe.VectorProbes;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.weights.KeptWeights;
 import io.rhizome.node.models.weights.NameWeights;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
 import io.rhizome.node.serving.engine.UnloadRequest;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,8 +33,8 @@ final class WeightsGate {
   private final WeightsProblems problems;
   private final String name;
   private final EngineRequest request;
-  private final EngineListener reply;
-  private final BiFunction<List<Offer>, EngineListener, StreamHandle> send;
+  private final ResponseListener listener;
+  private final BiFunction<List<Offer>, ResponseListener, StreamHandle> send;
   private String denialReason = "";
 
   /** True if the denial holds only while another node can take the request. */
@@ -44,8 +45,8 @@ final class WeightsGate {
     WeightsGate create(
         String name,
         EngineRequest request,
-        EngineListener reply,
-        BiFunction<List<Offer>, EngineListener, StreamHandle> send);
+        ResponseListener listener,
+        BiFunction<List<Offer>, ResponseListener, StreamHandle> send);
   }
 
   /** {@code send} gives the request to the engines that may answer it. */
@@ -54,13 +55,13 @@ final class WeightsGate {
       WeightsProblems problems,
       String name,
       EngineRequest request,
-      EngineListener reply,
-      BiFunction<List<Offer>, EngineListener, StreamHandle> send) {
+      ResponseListener listener,
+      BiFunction<List<Offer>, ResponseListener, StreamHandle> send) {
     this.weights = weights;
     this.problems = problems;
     this.name = name;
     this.request = request;
-    this.reply = reply;
+    this.listener = listener;
     this.send = send;
   }
 
@@ -68,7 +69,7 @@ final class WeightsGate {
   StreamHandle start(List<Offer> offers) {
     if (EnginePaths.embeds(request)) {
       if (UnloadRequest.hasNoInput(request)) {
-        return send.apply(offers, reply);
+        return send.apply(offers, listener);
       }
       DeferredCall call = new DeferredCall();
       if (weights.of(name).vectors().isPresent()) {
@@ -85,12 +86,12 @@ final class WeightsGate {
       }
     }
     if (fit.isEmpty()) {
-      return refuse();
+      return refuseRequest();
     }
     if (EnginePaths.runsModel(request)) {
       weights.onAnswer(own(fit.get(0)));
     }
-    return send.apply(fit, reply);
+    return send.apply(fit, listener);
   }
 
   private Own own(Offer offer) {
@@ -122,7 +123,7 @@ final class WeightsGate {
   /** Probes the engines in turn, until one has the name's vectors. */
   private void compare(List<Offer> offers, DeferredCall call) {
     if (offers.isEmpty()) {
-      call.set(refuse());
+      call.set(refuseRequest());
       return;
     }
     Own own = own(offers.get(0));
@@ -145,7 +146,7 @@ final class WeightsGate {
                         && weights.of(name).vectors().isEmpty();
                 call.set(
                     send.apply(
-                        fit, unrecorded ? new HeldAnswer(own, call) : namingVectors(result)));
+                        fit, unrecorded ? new HeldResponse(own, call) : namingVectors(result)));
               } else {
                 compare(rest, call);
               }
@@ -218,11 +219,11 @@ final class WeightsGate {
     return has != null && has.isExact() && weights.of(name).embedsUnchecked(has, List.of());
   }
 
-  private StreamHandle refuse() {
-    return (declines
-            ? EngineFailure.declined("this node", name, denialReason)
-            : new EngineFailure(EngineFailure.Kind.REFUSED, denialReason, 0))
-        .report(reply);
+  private StreamHandle refuseRequest() {
+    return listener.refuse(
+        declines
+            ? ServingError.engineDeclined("this node", name, denialReason)
+            : new ServingError(ErrorCode.UNAVAILABLE, denialReason));
   }
 
   /**
@@ -230,15 +231,15 @@ final class WeightsGate {
    * own error passes, but vectors wait for a second probe: the name must keep them before any
    * client stores them.
    */
-  private final class HeldAnswer implements EngineListener {
+  private final class HeldResponse implements ResponseListener {
     private final Own own;
     private final StreamHandle call;
-    private volatile EngineListener client = reply;
+    private volatile ResponseListener client = listener;
 
     /** Completes after the events so far, with whether they were passed on. */
     private CompletableFuture<Boolean> passed = CompletableFuture.completedFuture(true);
 
-    HeldAnswer(Own own, StreamHandle call) {
+    HeldResponse(Own own, StreamHandle call) {
       this.own = own;
       this.call = call;
     }
@@ -257,7 +258,7 @@ final class WeightsGate {
         return true;
       }
       call.cancel();
-      var unused = refuse();
+      var unused = refuseRequest();
       return false;
     }
 
@@ -272,7 +273,7 @@ final class WeightsGate {
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       pass(() -> client.onFailed(failure));
     }
 
@@ -292,7 +293,7 @@ final class WeightsGate {
    * Returns the reply, which names the vectors of a probed engine, as the name keeps them. They
    * also stand in for the weights of an engine that tells none.
    */
-  private EngineListener namingVectors(VectorProbes.Result probed) {
+  private ResponseListener namingVectors(VectorProbes.Result probed) {
     VectorFingerprint vectors =
         weights
             .of(name)
@@ -300,30 +301,15 @@ final class WeightsGate {
             .map(KeptWeights::vectors)
             .filter(kept -> probed.vectors() == null || kept.matches(probed.vectors()))
             .orElse(probed.vectors());
-    return new EngineListener() {
+    return new ForwardingListener(listener) {
       @Override
       public void onHead(int status, Map<String, String> headers) {
         Map<String, String> all = new HashMap<>(headers);
         if (vectors != null) {
-          all.putIfAbsent(StreamReply.WEIGHTS, Weights.of(vectors).toString());
-          all.put(StreamReply.VECTORS, vectors.toText());
+          all.putIfAbsent(ResponseListener.WEIGHTS, Weights.of(vectors).toString());
+          all.put(ResponseListener.VECTORS, vectors.toText());
         }
-        reply.onHead(status, all);
-      }
-
-      @Override
-      public void onChunk(byte[] bytes) {
-        reply.onChunk(bytes);
-      }
-
-      @Override
-      public void onCompleted() {
-        reply.onCompleted();
-      }
-
-      @Override
-      public void onFailed(EngineFailure failure) {
-        reply.onFailed(failure);
+        listener.onHead(status, all);
       }
     };
   }

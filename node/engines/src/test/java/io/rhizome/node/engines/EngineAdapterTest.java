@@ -14,17 +14,17 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.decisions.Decisions;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
 import io.rhizome.node.serving.engine.ResponseOrigin;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.store.Digest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -113,7 +113,7 @@ class EngineAdapterTest {
   }
 
   /** A receiver that allows one chunk at a time. */
-  private static final class Answer implements EngineListener {
+  private static final class Answer implements ResponseListener {
     final DeferredCall call = new DeferredCall();
     final AtomicInteger allowed = new AtomicInteger();
     final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -147,7 +147,7 @@ class EngineAdapterTest {
     }
 
     @Override
-    public void onFailed(EngineFailure cause) {
+    public void onFailed(ServingError cause) {
       failure = cause.message();
       ErrorResponse response = cause.response();
       if (response != null) {

@@ -4,13 +4,14 @@ package io.rhizome.node.engines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.http.EngineAddress;
 import io.rhizome.node.engines.probe.EngineKind;
 import io.rhizome.node.engines.probe.EngineReport;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -57,26 +58,33 @@ class EngineForecasterTest {
     forecaster.onReport(EngineReport.ready(EngineKind.OLLAMA, List.of(), details));
   }
 
-  private EngineListener send(EngineModel model) {
-    EngineListener client =
-        new EngineListener() {
+  private ResponseListener send(EngineModel model) {
+    FakeRequester requester = FakeRequester.ANONYMOUS.with(Prompt.of(20, List.of()));
+    ResponseListener client =
+        new ResponseListener() {
           @Override
           public void onHead(int status, Map<String, String> headers) {}
 
           @Override
-          public void onChunk(byte[] bytes) {}
+          public void onChunk(byte[] bytes) {
+            requester.stats().onChunk(bytes, nowNanos);
+          }
 
           @Override
-          public void onCompleted() {}
+          public void onCompleted() {
+            requester.stats().endStream();
+          }
 
           @Override
-          public void onFailed(EngineFailure failure) {}
+          public void onFailed(ServingError failure) {
+            requester.stats().endStream();
+          }
         };
-    return forecaster.follow(model, Prompt.of(20, List.of()), client);
+    return forecaster.follow(model, requester, client);
   }
 
   /** Streams ten tokens of 25 ms, after a second. */
-  private void answer(EngineListener answer) {
+  private void answer(ResponseListener answer) {
     nowNanos += 1_000 * MILLI;
     answer.onHead(200, Map.of());
     for (int i = 0; i < 9; i++) {
@@ -99,13 +107,13 @@ class EngineForecasterTest {
   @Test
   void learnsFromAStreamThatItsClientGaveUp() {
     report("a");
-    EngineListener answer = send(model("a", true));
+    ResponseListener answer = send(model("a", true));
     answer.onHead(200, Map.of());
     for (int i = 0; i < 11; i++) {
       nowNanos += 500 * MILLI;
       answer.onChunk("{}\n".getBytes(StandardCharsets.UTF_8));
     }
-    answer.onFailed(new EngineFailure(EngineFailure.Kind.CANCELLED, "cancelled", 0));
+    answer.onFailed(new ServingError(ErrorCode.CANCELLED, "cancelled"));
     assertThat(forecaster.tokensPerSecond(model("a", true))).isEqualTo(2);
   }
 
@@ -114,8 +122,8 @@ class EngineForecasterTest {
     report("");
     send(model("a", false))
         .onFailed(
-            new EngineFailure(
-                EngineFailure.Kind.REFUSED,
+            new ServingError(
+                ErrorCode.UNAVAILABLE,
                 "no memory",
                 0,
                 new ErrorResponse(500, Map.of(), new byte[0])));
@@ -125,9 +133,21 @@ class EngineForecasterTest {
   }
 
   @Test
+  void timesNoAnswerThatAnotherEngineHasBegun() {
+    report("a");
+    FakeRequester requester = FakeRequester.ANONYMOUS.with(Prompt.of(20, List.of()));
+    requester.stats().setContinued();
+    answer(forecaster.follow(model("a", true), requester, new RecordedResponse()));
+    requester.stats().onChunk("{\"eval_count\":10}\n".getBytes(StandardCharsets.UTF_8), nowNanos);
+    requester.stats().endStream();
+
+    assertThat(forecaster.tokensPerSecond(model("a", true))).isZero();
+  }
+
+  @Test
   void timesNoAnswerThatSharedTheEngine() {
     report("a");
-    EngineListener first = send(model("a", true));
+    ResponseListener first = send(model("a", true));
     answer(send(model("a", true)));
     answer(first);
     assertThat(forecaster.tokensPerSecond(model("a", true))).isZero();

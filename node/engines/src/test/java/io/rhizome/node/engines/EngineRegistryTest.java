@@ -250,7 +250,7 @@ class EngineRegistryTest {
 
   private static String ask(EngineRegistry engines, String path, Requester requester, String prompt)
       throws InterruptedException {
-    RecordedReply reply = new RecordedReply();
+    RecordedResponse reply = new RecordedResponse();
     byte[] body =
         "{\"model\":\"llama3.2-3b\",\"prompt\":\"%s\"}"
             .formatted(prompt)
@@ -346,7 +346,7 @@ class EngineRegistryTest {
     AtomicBoolean hangs = new AtomicBoolean(true);
     String url = attach(engines, ollama('1', 1, "", hangs)).address().toString();
     attachOllama(engines, '1', 1);
-    RecordedReply reply = new RecordedReply();
+    RecordedResponse reply = new RecordedResponse();
     byte[] body = "{\"model\":\"llama3.2-3b\"}".getBytes(StandardCharsets.UTF_8);
     engines
         .call(
@@ -378,7 +378,7 @@ class EngineRegistryTest {
   void givesAnAbortedAnswerToAnotherEngine() throws Exception {
     EngineRegistry engines = engines();
     attach(engines, engine("{\"choices\":[{\"text\":\"half\",\"finish_reason\":\"abort\"}]}"));
-    assertThat(ask(engines, "hi")).isEqualTo("BROKEN the engine aborted its answer");
+    assertThat(ask(engines, "hi")).isEqualTo("MAY_HAVE_RUN the engine aborted its answer");
 
     String whole = "{\"message\":{\"arguments\":{\"done\":false}},\"done\":true}";
     attach(engines, engine(whole));
@@ -500,7 +500,7 @@ class EngineRegistryTest {
         new EngineScope(List.of("qwen3:8b", "mine"), List.of()));
 
     assertThat(engines.models()).extracting(Residency::model).containsExactly("mine", "qwen3-8b");
-    assertThat(ask(engines, "hi")).startsWith("REFUSED");
+    assertThat(ask(engines, "hi")).startsWith("UNAVAILABLE");
     assertThatThrownBy(
             () ->
                 engines.attach(url, Map.of(), "", "", new EngineScope(List.of("qwen"), List.of())))
@@ -535,7 +535,7 @@ class EngineRegistryTest {
     locationRules = true;
 
     assertThat(ask(engines, "/v1/completions", restricted, "hi"))
-        .startsWith("REFUSED")
+        .startsWith("UNAVAILABLE")
         .contains("--site");
     assertThat(engines.list().get(0).problem()).contains("--site");
     assertThatThrownBy(() -> engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT))
@@ -731,7 +731,7 @@ class EngineRegistryTest {
     open.add(server);
     EngineRegistry engines = engines();
     attach(engines, server);
-    RecordedReply reply = new RecordedReply();
+    RecordedResponse reply = new RecordedResponse();
     byte[] body = "{\"model\":\"llama3.2-3b\"}".getBytes(StandardCharsets.UTF_8);
     EngineRequest request = new EngineRequest("POST", "/v1/completions", Map.of(), body);
     engines.call("llama3.2-3b", request, FakeRequester.ANONYMOUS, reply).request(10);
@@ -751,6 +751,6 @@ class EngineRegistryTest {
     engines.detach(server.address().toString());
     nowNanos.addAndGet(EngineHealth.DRAIN_NANOS);
     engines.tick();
-    assertThat(reply.next()).isEqualTo("BROKEN the engine does not answer");
+    assertThat(reply.next()).isEqualTo("MAY_HAVE_RUN the engine does not answer");
   }
 }

@@ -89,10 +89,10 @@ class EngineWeightsTest {
 
     assertThat(node.chat())
         .isEqualTo(
-            "REFUSED 'm' keeps the weights ollama:2222222222222222, but the engine has"
+            "UNAVAILABLE 'm' keeps the weights ollama:2222222222222222, but the engine has"
                 + " ollama:1111111111111111; to change the name, an operator runs"
                 + " `rhizome engine use m --on a`");
-    assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
+    assertThat(node.embed()).startsWith("UNAVAILABLE 'm' keeps its vectors");
   }
 
   @Test
@@ -131,7 +131,7 @@ class EngineWeightsTest {
     gossip();
 
     a.pull(atA, '2', ACROSS);
-    assertThat(a.chat()).startsWith("REFUSED");
+    assertThat(a.chat()).startsWith("UNAVAILABLE");
     assertThat(a.engines.eligibleHolders("m", false)).containsExactly(b.id);
 
     b.pull(atB, '2', ACROSS);
@@ -152,10 +152,10 @@ class EngineWeightsTest {
     assertThat(
             b.ask("m", "/v1/completions", Map.of(NameWeights.HEADER, a.engines.keptWeights("m"))))
         .as("before it has the decision")
-        .startsWith("REFUSED 'm' keeps the weights ollama:2222");
+        .startsWith("UNAVAILABLE 'm' keeps the weights ollama:2222");
     a.decisions.register().all().forEach(b.decisions.register()::merge);
     gossip();
-    assertThat(b.chat()).startsWith("REFUSED");
+    assertThat(b.chat()).startsWith("UNAVAILABLE");
 
     revoked.add(a.id);
     gossip();
@@ -172,7 +172,7 @@ class EngineWeightsTest {
     assertThat(node.embed()).contains("[1.0,0.001]");
 
     node.pull(engine, '3', UP);
-    assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
+    assertThat(node.embed()).startsWith("UNAVAILABLE 'm' keeps its vectors");
     assertThat(node.engines.weightsProblems().get(0).remedy()).contains("search indexes");
 
     node.engines.use("m", "");
@@ -189,7 +189,7 @@ class EngineWeightsTest {
 
     node.pull(engine, '2', UP);
 
-    assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
+    assertThat(node.embed()).startsWith("UNAVAILABLE 'm' keeps its vectors");
   }
 
   @Test
@@ -198,7 +198,7 @@ class EngineWeightsTest {
     Engine engine = node.attach(new Engine('1', ACROSS));
     engine.failingProbes.set(2);
 
-    assertThat(node.embed()).startsWith("REFUSED").contains("it answered 503");
+    assertThat(node.embed()).startsWith("UNAVAILABLE").contains("it answered 503");
     assertThat(node.embed()).contains(ACROSS);
   }
 
@@ -211,7 +211,7 @@ class EngineWeightsTest {
     upgraded.attach(new Engine('2', ACROSS));
     gossip();
 
-    assertThat(upgraded.chat()).startsWith("REFUSED 'm' keeps the weights ollama:1111");
+    assertThat(upgraded.chat()).startsWith("UNAVAILABLE 'm' keeps the weights ollama:1111");
     assertThat(upgraded.engines.eligibleHolders("m", false)).containsExactly(old.id);
     assertThat(upgraded.engines.weightsProblems()).hasSize(1);
 
@@ -252,10 +252,10 @@ class EngineWeightsTest {
     assertThat(mac.engines.weightsProblems()).isEmpty();
     assertThat(a.engines.eligibleHolders("m", false)).isEmpty();
 
-    assertThat(mac.embed()).startsWith("REFUSED embeddings of 'm' are left to");
+    assertThat(mac.embed()).startsWith("UNAVAILABLE embeddings of 'm' are left to");
     assertThat(a.embed()).contains(ACROSS);
     gossip();
-    assertThat(named.embed()).startsWith("REFUSED");
+    assertThat(named.embed()).startsWith("UNAVAILABLE");
     assertThat(mac.engines.eligibleHolders("m", true)).containsExactly(a.id);
   }
 
@@ -292,7 +292,7 @@ class EngineWeightsTest {
 
     first.vector = "[-1,0]";
     nowNanos.addAndGet(VectorProbes.FRESH_NANOS);
-    assertThat(node.embed()).startsWith("REFUSED 'm' keeps its vectors");
+    assertThat(node.embed()).startsWith("UNAVAILABLE 'm' keeps its vectors");
   }
 
   @Test
@@ -499,7 +499,7 @@ class EngineWeightsTest {
     }
 
     String ask(String model, String path, Map<String, String> headers) throws InterruptedException {
-      RecordedReply reply = new RecordedReply();
+      RecordedResponse reply = new RecordedResponse();
       byte[] body = "{\"model\":\"%s\",\"input\":\"hi\"}".formatted(model).getBytes(UTF_8);
       engines
           .call(

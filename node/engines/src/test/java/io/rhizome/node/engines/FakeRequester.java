@@ -2,6 +2,7 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.serving.engine.Requester;
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Optional;
@@ -19,8 +20,19 @@ public record FakeRequester(
     Set<String> sites,
     Priority priority,
     long deadlineNanos,
-    Prompt prompt)
+    Prompt prompt,
+    RequestStats stats)
     implements Requester {
+  public FakeRequester(
+      String tenant,
+      Set<String> models,
+      Set<String> sites,
+      Priority priority,
+      long deadlineNanos,
+      Prompt prompt) {
+    this(tenant, models, sites, priority, deadlineNanos, prompt, new RequestStats(0));
+  }
+
   public FakeRequester(
       String tenant, Set<String> models, Set<String> sites, Priority priority, long deadlineNanos) {
     this(tenant, models, sites, priority, deadlineNanos, Prompt.NONE);

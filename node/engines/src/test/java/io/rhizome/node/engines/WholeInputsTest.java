@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ class WholeInputsTest {
   private EngineRegistry node;
 
   /** The client's response: an answer, or else that of the failure. */
-  private static final class Answer implements EngineListener {
+  private static final class Answer implements ResponseListener {
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     final StringBuilder body = new StringBuilder();
     int status;
@@ -59,7 +59,7 @@ class WholeInputsTest {
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       ErrorResponse response = failure.response();
       status = response == null ? 0 : response.status();
       onChunk(response == null ? failure.message().getBytes(UTF_8) : response.body());
@@ -231,7 +231,7 @@ class WholeInputsTest {
     attach(new SmallOllama(512, 8192));
     byte[] body =
         ("{\"model\":\"m\",\"messages\":[" + "0,".repeat(500_000) + "0]}").getBytes(UTF_8);
-    RecordedReply reply = new RecordedReply();
+    RecordedResponse reply = new RecordedResponse();
 
     node.call("m", new EngineRequest("POST", CHAT, Map.of(), body), FakeRequester.ANONYMOUS, reply)
         .request(1);

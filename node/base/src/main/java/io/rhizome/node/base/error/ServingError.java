@@ -51,6 +51,21 @@ public record ServingError(
     return new ServingError(code, message, retryNanos, response, Reasons.union(reasons, more));
   }
 
+  public ServingError because(Reason more) {
+    return because(Set.of(more));
+  }
+
+  /**
+   * Returns the error to report after two engines failed a request. An engine that gave no response
+   * counts most, because it may take the request later.
+   */
+  public ServingError or(ServingError later) {
+    if (later.response == null) {
+      return later;
+    }
+    return response != null && response.or(later.response).equals(later.response) ? later : this;
+  }
+
   public boolean has(Reason reason) {
     return reasons.contains(reason);
   }
@@ -67,6 +82,35 @@ public record ServingError(
             .because(Set.of(Reason.INPUT_TOO_LONG))
         : new ServingError(ErrorCode.OVERLOADED, refused.refusal())
             .because(Set.of(Reason.MEMORY_FULL));
+  }
+
+  public static ServingError cancelled() {
+    return new ServingError(ErrorCode.CANCELLED, "cancelled by the caller");
+  }
+
+  /** Creates the error of an engine that broke off its answer. */
+  public static ServingError engineBroke(String message) {
+    return new ServingError(ErrorCode.MAY_HAVE_RUN, message).because(Reason.ENGINE_BROKE);
+  }
+
+  /**
+   * Leaves a request to other nodes, whose engines may suit it better. If none takes it, the entry
+   * node insists.
+   */
+  public static ServingError engineDeclined(String who, String model, String why) {
+    return new ServingError(
+            ErrorCode.UNSUITABLE, who + " cannot answer this with '" + model + "': " + why)
+        .because(Reason.ENGINE_DECLINED);
+  }
+
+  public static ServingError noEngine(String model) {
+    return new ServingError(
+        ErrorCode.UNAVAILABLE, "this node has no engine for model '" + model + "'");
+  }
+
+  /** Creates the error for a request that cannot be edited for its engine now. */
+  public static ServingError noMemory() {
+    return new ServingError(ErrorCode.OVERLOADED, "too many large requests wait at this node");
   }
 
   /** Converts the failure of a model's run. */

@@ -262,6 +262,11 @@ public final class InFlightBytes {
           : Reasons.MEMORY_FULL_TEXT + " of this node's free memory; try again later";
     }
 
+    /** The size of the reservation. */
+    public long bytes() {
+      return Math.max(0, bytes.get());
+    }
+
     /** Releases part of the reservation. */
     public void shrink(long less) {
       if (bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : have - less) != CLOSED) {

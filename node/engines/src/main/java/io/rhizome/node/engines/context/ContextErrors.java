@@ -2,13 +2,14 @@
 package io.rhizome.node.engines.context;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.translate.Fields;
 import io.rhizome.node.engines.translate.OllamaErrors;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.serving.engine.EngineFailure;
 import io.rhizome.node.serving.engine.EngineRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -26,12 +27,12 @@ public final class ContextErrors {
   private ContextErrors() {}
 
   /** Returns the node's own refusal of an input. */
-  static EngineFailure tooLong(EngineRequest request, String message) {
+  static ServingError tooLong(EngineRequest request, String message) {
     ErrorResponse response = new ErrorResponse(400, JSON_TYPE, OllamaErrors.of(message));
     return inFormOf(
         request,
-        new EngineFailure(
-            EngineFailure.Kind.UNSUITABLE, message, 0, response, Set.of(Reason.CONTEXT_EXCEEDED)));
+        new ServingError(
+            ErrorCode.UNSUITABLE, message, 0, response, Set.of(Reason.CONTEXT_EXCEEDED)));
   }
 
   /** States a limit, which is 0 if it is unknown, in the words that programs look for. */
@@ -43,7 +44,7 @@ public final class ContextErrors {
   }
 
   /** Converts an error of Ollama's own API to the API of a request. */
-  static EngineFailure inFormOf(EngineRequest request, EngineFailure failure) {
+  static ServingError inFormOf(EngineRequest request, ServingError failure) {
     ErrorResponse error = failure.response();
     if (error == null || !request.path().startsWith("/v1/")) {
       return failure;
@@ -57,7 +58,7 @@ public final class ContextErrors {
   }
 
   /** Gives any engine's refusal of a long input the status 400 and, below /v1/, OpenAI's code. */
-  public static EngineFailure withCode(EngineRequest request, EngineFailure failure) {
+  public static ServingError withCode(EngineRequest request, ServingError failure) {
     ErrorResponse error = failure.response();
     if (error == null
         || !failure.reasons().contains(Reason.CONTEXT_EXCEEDED)

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.context;
 
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.engines.http.EngineErrors;
 import io.rhizome.node.engines.translate.OllamaRequest;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.PromptSize;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -65,8 +67,8 @@ public final class FittedChat implements StreamHandle {
   private final OllamaModel model;
   private final Requester requester;
   private final ParserThreads threads;
-  private final BiFunction<EngineRequest, EngineListener, StreamHandle> engine;
-  private final EngineListener reply;
+  private final BiFunction<EngineRequest, ResponseListener, StreamHandle> engine;
+  private final ResponseListener listener;
   private final SerialContext context =
       new SerialContext(error -> log.error("unexpected error in a chat for Ollama", error));
   private StreamHandle current = StreamHandle.NONE;
@@ -98,14 +100,14 @@ public final class FittedChat implements StreamHandle {
       OllamaModel model,
       Requester requester,
       ParserThreads threads,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> engine,
-      EngineListener reply) {
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> engine,
+      ResponseListener listener) {
     this.request = request;
     this.model = model;
     this.requester = requester;
     this.threads = threads;
     this.engine = engine;
-    this.reply = reply;
+    this.listener = listener;
   }
 
   /** Sends the first request. */
@@ -126,7 +128,7 @@ public final class FittedChat implements StreamHandle {
 
   private void answer(int tokens, boolean cut) {
     boolean unchanged = tokens == 0 && (cut || request.isForeign());
-    Answer answer = new Answer(tokens, cut, unchanged);
+    ChatAttempt answer = new ChatAttempt(tokens, cut, unchanged);
     begin(
         true,
         () ->
@@ -138,11 +140,7 @@ public final class FittedChat implements StreamHandle {
 
   private void begin(boolean forClient, Supplier<StreamHandle> send) {
     passing = forClient;
-    current =
-        cancelled
-            ? new EngineFailure(EngineFailure.Kind.CANCELLED, "the request was cancelled", 0)
-                .report(reply)
-            : send.get();
+    current = cancelled ? listener.refuse(ServingError.cancelled()) : send.get();
   }
 
   /** Asks for the context that Ollama has just loaded, and goes on with it; 0 if it is unknown. */
@@ -193,8 +191,8 @@ public final class FittedChat implements StreamHandle {
     } else if (request.mayCut() && given.insistsFully()) {
       answer(loadable, true);
     } else {
-      EngineFailure refusal = ContextErrors.tooLong(given, refusalText(larger > 0));
-      reply.onFailed(
+      ServingError refusal = ContextErrors.tooLong(given, refusalText(larger > 0));
+      listener.onFailed(
           larger > 0 || request.mayCut() ? refusal.because(Reason.ENGINE_DECLINED) : refusal);
     }
   }
@@ -212,7 +210,7 @@ public final class FittedChat implements StreamHandle {
   }
 
   /** Handles the failure of a request in Ollama's own API that forbade a cut. */
-  private void onRefused(int askedTokens, EngineFailure failure) {
+  private void onRefused(int askedTokens, ServingError failure) {
     if (failure.reasons().contains(Reason.CONTEXT_EXCEEDED)) {
       withLoaded(askedTokens, this::onTooSmall);
     } else if (askedTokens > 0 && EngineErrors.lacksMemory(failure)) {
@@ -226,7 +224,7 @@ public final class FittedChat implements StreamHandle {
         enlarge();
       }
     } else {
-      reply.onFailed(ContextErrors.inFormOf(request.given(), failure));
+      listener.onFailed(ContextErrors.inFormOf(request.given(), failure));
     }
   }
 
@@ -255,7 +253,7 @@ public final class FittedChat implements StreamHandle {
   }
 
   /** Reads the answer to a check. */
-  private final class Check implements EngineListener {
+  private final class Check implements ResponseListener {
     private final int askedTokens;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
     private int status;
@@ -279,9 +277,7 @@ public final class FittedChat implements StreamHandle {
     public void onCompleted() {
       if (status != 200) {
         ErrorResponse error = new ErrorResponse(status, Map.of(), body.toByteArray());
-        onFailed(
-            new EngineFailure(
-                EngineFailure.Kind.UNSUITABLE, "the engine answered " + status, 0, error));
+        onFailed(new ServingError(ErrorCode.UNSUITABLE, "the engine answered " + status, 0, error));
         return;
       }
       Matcher count = PROMPT_TOKENS.matcher(body.toString(StandardCharsets.ISO_8859_1));
@@ -291,7 +287,7 @@ public final class FittedChat implements StreamHandle {
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       // A server that lacks Ollama's chats only imitates its lists, and has its own limits.
       context.execute(
           EngineErrors.isNotFound(failure)
@@ -301,13 +297,14 @@ public final class FittedChat implements StreamHandle {
   }
 
   /** Passes on the answer for the client, unless Ollama refuses the request for its context. */
-  private final class Answer implements EngineListener {
+  private final class ChatAttempt extends ForwardingListener {
     private final int askedTokens;
     private final boolean cut;
     private final boolean unchanged;
     private boolean begun;
 
-    Answer(int askedTokens, boolean cut, boolean unchanged) {
+    ChatAttempt(int askedTokens, boolean cut, boolean unchanged) {
+      super(listener);
       this.askedTokens = askedTokens;
       this.cut = cut;
       this.unchanged = unchanged;
@@ -319,27 +316,17 @@ public final class FittedChat implements StreamHandle {
       if (status == 200 && !request.isForeign() && !model.surelyFits(request.given())) {
         context.execute(() -> withLoaded(askedTokens, loaded -> {}));
       }
-      reply.onHead(
+      listener.onHead(
           status, cut && status == 200 ? ContextErrors.markCut(headers, List.of(0)) : headers);
     }
 
     @Override
-    public void onChunk(byte[] bytes) {
-      reply.onChunk(bytes);
-    }
-
-    @Override
-    public void onCompleted() {
-      reply.onCompleted();
-    }
-
-    @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       if (begun || unchanged) {
-        reply.onFailed(failure);
+        listener.onFailed(failure);
       } else if (cut
           || (request.isForeign() && failure.reasons().contains(Reason.CONTEXT_EXCEEDED))) {
-        reply.onFailed(ContextErrors.inFormOf(request.given(), failure));
+        listener.onFailed(ContextErrors.inFormOf(request.given(), failure));
       } else {
         context.execute(() -> onRefused(askedTokens, failure));
       }

@@ -6,21 +6,21 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.engines.probe.EngineKind;
 import io.rhizome.node.engines.tenants.JsonEditor;
 import io.rhizome.node.engines.translate.Fields;
-import io.rhizome.node.engines.translate.TranslatedReply;
+import io.rhizome.node.engines.translate.TranslatedResponse;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
-import io.rhizome.node.serving.engine.WholeAnswer;
+import io.rhizome.node.serving.engine.SmallResponse;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * permits cuts, each text is sent alone, and cut only if it does not fit. So the answer can say
  * which texts were cut, which no engine does. The state changes in the {@link SerialContext} only.
  */
-public final class FittedTexts implements StreamHandle, EngineListener {
+public final class FittedTexts implements StreamHandle, ResponseListener {
   private static final Logger log = LoggerFactory.getLogger(FittedTexts.class);
 
   /** llama.cpp embeds a text in one batch, whose size only its error tells. */
@@ -54,7 +54,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
   private final boolean mayCut;
   private final Requester requester;
   private final EngineRequest request;
-  private final EngineListener reply;
+  private final ResponseListener listener;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final ByteArrayOutputStream vectors = new ByteArrayOutputStream(0);
   private final List<Integer> cut = new ArrayList<>();
@@ -78,7 +78,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
       EngineKind kind,
       ParserThreads threads,
       Supplier<CompletableFuture<Integer>> askContextTokens,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> port) {}
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> port) {}
 
   /**
    * Prepares a request.
@@ -94,12 +94,12 @@ public final class FittedTexts implements StreamHandle, EngineListener {
       @Nullable Boolean truncate,
       EngineRequest request,
       Requester requester,
-      EngineListener reply) {
+      ResponseListener listener) {
     this.engine = engine;
     this.asked = asked;
     this.mayCut = truncate == null ? asked.route().equals("/api/embed") : truncate;
     this.requester = requester;
-    this.reply = reply;
+    this.listener = listener;
     this.request = isOllama() || truncate != null ? forbiddingCuts(request) : request;
   }
 
@@ -125,30 +125,29 @@ public final class FittedTexts implements StreamHandle, EngineListener {
 
   @Override
   public void onHead(int status, Map<String, String> headers) {
-    reply.onHead(status, headers);
+    listener.onHead(status, headers);
   }
 
   @Override
   public void onChunk(byte[] bytes) {
-    reply.onChunk(bytes);
+    listener.onChunk(bytes);
   }
 
   @Override
   public void onCompleted() {
-    reply.onCompleted();
+    listener.onCompleted();
   }
 
   @Override
-  public void onFailed(EngineFailure failure) {
+  public void onFailed(ServingError failure) {
     if (!failure.reasons().contains(Reason.CONTEXT_EXCEEDED)) {
-      reply.onFailed(failure);
+      listener.onFailed(failure);
       return;
     }
     context.execute(
         () -> {
           current = StreamHandle.NONE;
-          cancelPart =
-              () -> fail(new EngineFailure(Kind.CANCELLED, "the request was cancelled", 0));
+          cancelPart = () -> fail(ServingError.cancelled());
           if (mayCut
               && (isOllama()
                   || engine.kind() == EngineKind.VLLM
@@ -168,16 +167,16 @@ public final class FittedTexts implements StreamHandle, EngineListener {
     fail(ContextErrors.tooLong(asked, ContextErrors.exceeded(contextTokens) + remedy));
   }
 
-  private void split(EngineFailure refusal) {
+  private void split(ServingError refusal) {
     try {
       engine.threads().execute(request.isLarge(), () -> readTexts(refusal));
     } catch (RejectedExecutionException e) {
-      fail(EngineFailure.noMemory());
+      fail(ServingError.noMemory());
     }
   }
 
   /** Runs on any thread. */
-  private void readTexts(EngineFailure refusal) {
+  private void readTexts(ServingError refusal) {
     try {
       JsonNode body = Fields.readTree(request.body(), requester).orElse(null);
       context.execute(
@@ -190,7 +189,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
             if (texts.path(0).isTextual()) {
               embed(0);
             } else {
-              fail(body == null ? EngineFailure.noMemory() : refusal);
+              fail(body == null ? ServingError.noMemory() : refusal);
             }
           });
     } catch (IOException | MalformedException e) {
@@ -212,7 +211,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
         refusal -> embedCut(index, alone, refusal));
   }
 
-  private void embedCut(int index, ObjectNode alone, EngineFailure refusal) {
+  private void embedCut(int index, ObjectNode alone, ServingError refusal) {
     cut.add(index);
     Consumer<ObjectNode> send =
         body -> post(request.path(), body, answer -> add(index, answer), this::fail);
@@ -231,7 +230,7 @@ public final class FittedTexts implements StreamHandle, EngineListener {
   }
 
   /** llama.cpp refuses a text that fills the context. */
-  private static int mostTokens(int contextTokens, EngineFailure refusal) {
+  private static int mostTokens(int contextTokens, ServingError refusal) {
     Matcher batch = BATCH_SIZE.matcher(refusal.message());
     int most = contextTokens > 0 ? contextTokens - 1 : Integer.MAX_VALUE;
     return batch.find() ? Math.min(most, Integer.parseInt(batch.group(1))) : most;
@@ -262,26 +261,23 @@ public final class FittedTexts implements StreamHandle, EngineListener {
   }
 
   private void post(
-      String path,
-      ObjectNode body,
-      Consumer<JsonNode> onAnswer,
-      Consumer<EngineFailure> onTooLong) {
+      String path, ObjectNode body, Consumer<JsonNode> onAnswer, Consumer<ServingError> onTooLong) {
     if (ended) {
       return;
     }
     EngineRequest part = new EngineRequest("POST", path, request.headers(), Fields.bytes(body));
-    WholeAnswer answer = new WholeAnswer(listener -> engine.port().apply(part, listener));
+    SmallResponse answer = new SmallResponse(listener -> engine.port().apply(part, listener));
     cancelPart =
         () -> {
           answer.cancel();
-          fail(new EngineFailure(Kind.CANCELLED, "the request was cancelled", 0));
+          fail(ServingError.cancelled());
         };
     var unused =
         answer.body.whenComplete(
             (bytes, thrown) ->
                 context.execute(
                     () -> {
-                      EngineFailure failure = answer.failure();
+                      ServingError failure = answer.failure();
                       if (failure == null) {
                         onAnswer.accept(Fields.parse(new String(bytes, StandardCharsets.UTF_8)));
                       } else if (failure.reasons().contains(Reason.CONTEXT_EXCEEDED)) {
@@ -297,13 +293,13 @@ public final class FittedTexts implements StreamHandle, EngineListener {
     if (vector instanceof ObjectNode item) {
       item.put("index", index);
     } else if (!vector.isArray()) {
-      fail(new EngineFailure(Kind.BROKEN, "the engine gave no vector for text " + index, 0));
+      fail(new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine gave no vector for text " + index));
       return;
     }
     byte[] bytes = ((index == 0 ? "" : ",") + vector).getBytes(StandardCharsets.UTF_8);
     // The vectors exist in a growing buffer, in the whole answer, and in its chunks.
     if (!requester.reserve(4 * bytes.length)) {
-      fail(EngineFailure.noMemory());
+      fail(ServingError.noMemory());
       return;
     }
     vectors.writeBytes(bytes);
@@ -328,20 +324,21 @@ public final class FittedTexts implements StreamHandle, EngineListener {
       usage.put("prompt_tokens", tokens).put("total_tokens", tokens);
     }
     Map<String, String> headers = cut.isEmpty() ? Map.of() : ContextErrors.markCut(Map.of(), cut);
-    current = TranslatedReply.of(headers, Fields.bytes(answer), requester, engine.threads(), reply);
+    current =
+        TranslatedResponse.of(headers, Fields.bytes(answer), requester, engine.threads(), listener);
     current.request(allowed);
   }
 
-  private void fail(EngineFailure failure) {
+  private void fail(ServingError failure) {
     if (!ended) {
       ended = true;
-      reply.onFailed(failure);
+      listener.onFailed(failure);
     }
   }
 
   private void onDefect(Throwable error) {
     log.error("unexpected error in a request for embeddings", error);
-    context.execute(() -> fail(new EngineFailure(Kind.BROKEN, "internal error", 0)));
+    context.execute(() -> fail(new ServingError(ErrorCode.MAY_HAVE_RUN, "internal error")));
   }
 
   @Override

@@ -2,17 +2,18 @@
 package io.rhizome.node.engines.continuation;
 
 import com.linecorp.armeria.common.util.Exceptions;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.api.continuation.AnswerProgress.Prefix;
+import io.rhizome.node.serving.api.continuation.ResponseProgress.Prefix;
 import io.rhizome.node.serving.engine.AdaptedRequest;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
 import io.rhizome.node.serving.engine.TokenizerCall;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -39,7 +40,7 @@ public final class ContinuedCall implements StreamHandle {
   private final Prefill prefill;
   private final boolean large;
   private final Requester requester;
-  private final EngineListener reply;
+  private final ResponseListener listener;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final Queue<byte[]> chunks = new ArrayDeque<>();
   private Runnable cancelPreparation = () -> {};
@@ -53,12 +54,12 @@ public final class ContinuedCall implements StreamHandle {
       Prefill prefill,
       boolean large,
       Requester requester,
-      EngineListener reply) {
+      ResponseListener listener) {
     this.engine = engine;
     this.prefill = prefill;
     this.large = large;
     this.requester = requester;
-    this.reply = reply;
+    this.listener = listener;
   }
 
   /** Adapts a request that {@linkplain EngineRequest#continues continues}. Parses its body. */
@@ -66,7 +67,7 @@ public final class ContinuedCall implements StreamHandle {
       EngineRequest request, ContinuingEngine engine, Requester requester) {
     if (!requester.reserve(
         (int) Math.min(Integer.MAX_VALUE, (long) COPIES * request.body().length))) {
-      return AdaptedRequest.failing(request, EngineFailure.noMemory());
+      return AdaptedRequest.failing(request, ServingError.noMemory());
     }
     Prefill prefill;
     try {
@@ -81,16 +82,16 @@ public final class ContinuedCall implements StreamHandle {
     }
     return new AdaptedRequest(
         request,
-        (unused, reply) -> {
+        (unused, listener) -> {
           ContinuedCall call =
-              new ContinuedCall(engine, prefill, request.isLarge(), requester, reply);
+              new ContinuedCall(engine, prefill, request.isLarge(), requester, listener);
           call.context.execute(() -> call.start(false));
           return call;
         });
   }
 
-  private static EngineFailure unsuitable(String why) {
-    return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0);
+  private static ServingError unsuitable(String why) {
+    return new ServingError(ErrorCode.UNSUITABLE, why);
   }
 
   private void start(boolean withSpace) {
@@ -106,9 +107,7 @@ public final class ContinuedCall implements StreamHandle {
                 (continues, failure) -> {
                   if (failure != null) {
                     String why = Exceptions.peel(failure).getMessage();
-                    fail(
-                        new EngineFailure(
-                            EngineFailure.Kind.REFUSED, "its probe failed: " + why, 0));
+                    fail(new ServingError(ErrorCode.UNAVAILABLE, "its probe failed: " + why));
                   } else if (!continues) {
                     String why = "the engine's chat template does not continue a turn";
                     fail(unsuitable(withSpace ? why + " after white space" : why));
@@ -160,9 +159,7 @@ public final class ContinuedCall implements StreamHandle {
 
   @Override
   public void cancel() {
-    context.execute(
-        () ->
-            fail(new EngineFailure(EngineFailure.Kind.CANCELLED, "the request was cancelled", 0)));
+    context.execute(() -> fail(ServingError.cancelled()));
   }
 
   /** Passes on what the receiver allows, and reads the engine only as fast as that. */
@@ -173,39 +170,39 @@ public final class ContinuedCall implements StreamHandle {
     }
     if (!begun && (!chunks.isEmpty() || current.complete)) {
       begun = true;
-      reply.onHead(200, current.headers);
+      listener.onHead(200, current.headers);
     }
     while (allowed > 0 && !chunks.isEmpty()) {
       allowed--;
-      reply.onChunk(chunks.remove());
+      listener.onChunk(chunks.remove());
     }
     if (chunks.isEmpty() && current.complete) {
       ended = true;
-      reply.onCompleted();
+      listener.onCompleted();
     } else if (chunks.isEmpty() && !current.chunkAsked) {
       current.chunkAsked = true;
       current.call.request(1);
     }
   }
 
-  private void fail(EngineFailure failure) {
+  private void fail(ServingError failure) {
     if (!ended) {
       ended = true;
       cancelPreparation.run();
       if (attempt != null) {
         attempt.call.cancel();
       }
-      reply.onFailed(failure.with(null));
+      listener.onFailed(failure.with(null));
     }
   }
 
   private void onDefect(Throwable error) {
     log.error("unexpected error in a continued answer", error);
-    context.execute(() -> fail(new EngineFailure(EngineFailure.Kind.BROKEN, "internal error", 0)));
+    context.execute(() -> fail(new ServingError(ErrorCode.MAY_HAVE_RUN, "internal error")));
   }
 
   /** One request for the rest. Another follows if its text does not fit at the seam. */
-  private final class Attempt implements EngineListener {
+  private final class Attempt implements ResponseListener {
     private final String given;
     private final long oldTokens;
     private final Seam seam;
@@ -255,7 +252,7 @@ public final class ContinuedCall implements StreamHandle {
         }
       } catch (IOException e) {
         String why = "the engine's answer is unusable: " + e.getMessage();
-        fail(new EngineFailure(EngineFailure.Kind.BROKEN, why, 0));
+        fail(new ServingError(ErrorCode.MAY_HAVE_RUN, why));
         return;
       }
       if (seam.spaceDiffers()) {
@@ -277,7 +274,7 @@ public final class ContinuedCall implements StreamHandle {
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       ifCurrent(() -> fail(failure));
     }
   }

@@ -3,10 +3,10 @@ package io.rhizome.node.engines.continuation;
 
 import io.rhizome.node.engines.translate.Dialect;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.function.Supplier;
 
 /**
@@ -24,7 +24,10 @@ public record ContinuingEngine(
      * @param large whether the request must be made off the event loops
      */
     StreamHandle send(
-        boolean large, Supplier<EngineRequest> request, Requester requester, EngineListener reply);
+        boolean large,
+        Supplier<EngineRequest> request,
+        Requester requester,
+        ResponseListener listener);
   }
 
   boolean hasTokenizer() {

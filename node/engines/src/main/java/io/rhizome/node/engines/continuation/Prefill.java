@@ -9,8 +9,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.api.continuation.AnswerProgress;
 import io.rhizome.node.serving.api.continuation.PlainRequest;
+import io.rhizome.node.serving.api.continuation.ResponseProgress;
 import io.rhizome.node.serving.api.continuation.TextApi;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.JsonRequestBody;
@@ -61,7 +61,7 @@ final class Prefill {
   /** The API in which the engine is asked. Only a chat can leave a templated turn open. */
   final TextApi sent;
 
-  final AnswerProgress progress;
+  final ResponseProgress progress;
   private final ObjectNode body;
   private final Map<String, String> headers;
   private final ContinuingEngine engine;
@@ -82,8 +82,8 @@ final class Prefill {
     } catch (IOException e) {
       throw new MalformedException("the request has too many values", e);
     }
-    progress = AnswerProgress.of(body.path(AnswerProgress.MEMBER));
-    body.remove(AnswerProgress.MEMBER);
+    progress = ResponseProgress.of(body.path(ResponseProgress.MEMBER));
+    body.remove(ResponseProgress.MEMBER);
     body.put("stream", true);
     sent =
         switch (asked) {

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.serving.api.continuation.TextApi;
 import io.rhizome.node.serving.api.continuation.TextEvent;
-import io.rhizome.node.serving.api.openai.EventSplitter;
+import io.rhizome.node.serving.response.EventSplitter;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class Seam {
     this.api = prefill.asked;
     this.oldTokens = oldTokens;
     this.ending = ending;
-    this.events = new EventSplitter(api.isOllama(), false);
+    this.events = new EventSplitter(api.isOllama());
     String old = prefill.progress.text();
     this.sentSpace = old.substring(given.length());
     for (String stop : ending == null ? prefill.stops() : List.<String>of()) {

@@ -8,8 +8,8 @@ import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.serving.api.continuation.TextApi;
 import io.rhizome.node.serving.api.continuation.TextEvent;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.TokenReader;
-import io.rhizome.node.serving.engine.WholeAnswer;
+import io.rhizome.node.serving.engine.SmallResponse;
+import io.rhizome.node.serving.response.TokenReader;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.Digest;
@@ -107,7 +107,7 @@ public final class TurnProbes {
 
   private static CompletableFuture<byte[]> ask(
       ContinuingEngine engine, Prefill prefill, String answerStart) {
-    return new WholeAnswer(
+    return new SmallResponse(
             reply ->
                 engine.port().send(false, () -> prefill.probe(answerStart), new Prober(), reply))
         .body;

@@ -2,10 +2,10 @@
 package io.rhizome.node.engines.http;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.Set;
@@ -71,35 +71,35 @@ public final class EngineErrors {
    *
    * @param error the whole response, whose status may be 200
    */
-  static Optional<EngineFailure> failure(ErrorResponse error) {
+  static Optional<ServingError> failure(ErrorResponse error) {
     String text = new String(error.body(), StandardCharsets.UTF_8).strip();
     text = error.status() < 400 ? StreamStart.withoutOpenings(text) : text;
     int status = error.status() < 400 ? impliedStatus(text) : error.status();
-    Kind kind = kind(status, text);
-    if (kind == null) {
+    ErrorCode code = code(status, text);
+    if (code == null) {
       return Optional.empty();
     }
     // Some servers quote the key that they refuse.
     text = refusesKey(status) ? "it refuses the node's key" : text;
-    boolean tooLong = kind == Kind.UNSUITABLE && TOO_LONG.matcher(text).find();
+    boolean tooLong = code == ErrorCode.UNSUITABLE && TOO_LONG.matcher(text).find();
     String excerpt = text.length() > MAX_EXCERPT ? text.substring(0, MAX_EXCERPT) + "..." : text;
     String why = "the engine answered %s: %s".formatted(HttpStatus.valueOf(status), excerpt);
     // The client would take a refusal of the node's key for one of its own.
-    ErrorResponse response = refusesKey(status) ? null : forClient(kind, error);
-    EngineFailure failure =
-        new EngineFailure(kind, why, retryNanos(error), response, reasons(status));
+    ErrorResponse response = refusesKey(status) ? null : forClient(code, error);
+    ServingError failure =
+        new ServingError(code, why, retryNanos(error), response, reasons(status));
     return Optional.of(tooLong ? failure.because(Reason.CONTEXT_EXCEEDED) : failure);
   }
 
   /** Returns whether an engine answered that it lacks the memory to load a model. */
-  public static boolean lacksMemory(EngineFailure failure) {
+  public static boolean lacksMemory(ServingError failure) {
     ErrorResponse error = failure.response();
     return error != null
         && NO_MEMORY.matcher(new String(error.body(), StandardCharsets.UTF_8)).find();
   }
 
   /** Returns whether an engine answered that it lacks the path or the model. */
-  public static boolean isNotFound(EngineFailure failure) {
+  public static boolean isNotFound(ServingError failure) {
     ErrorResponse error = failure.response();
     return error != null && (error.status() == 404 || error.status() == 405);
   }
@@ -116,30 +116,30 @@ public final class EngineErrors {
     return status == 401 || status == 403;
   }
 
-  private static ErrorResponse forClient(Kind kind, ErrorResponse error) {
-    return kind == Kind.UNSUITABLE && error.status() >= 500
+  private static ErrorResponse forClient(ErrorCode code, ErrorResponse error) {
+    return code == ErrorCode.UNSUITABLE && error.status() >= 500
         ? new ErrorResponse(400, error.headers(), error.body())
         : error;
   }
 
   /** The status that fits an error which came with status 200. */
   private static int impliedStatus(String body) {
-    Matcher code = STATUS_IN_BODY.matcher(body);
-    if (code.find()) {
-      return Integer.parseInt(code.group(1));
+    Matcher named = STATUS_IN_BODY.matcher(body);
+    if (named.find()) {
+      return Integer.parseInt(named.group(1));
     }
     return body.contains(NO_SUCH_PATH) ? 404 : 500;
   }
 
-  private static @Nullable Kind kind(int status, String body) {
+  private static @Nullable ErrorCode code(int status, String body) {
     return switch (status) {
       // The node has a wrong key for the engine, or other engines have that route or model.
-      case 401, 403, 404, 405 -> Kind.REFUSED;
-      case 429, 503 -> Kind.OVERLOADED;
-      case 501 -> Kind.UNSUITABLE;
-      case 500 -> isCausedByRequest(body) ? Kind.UNSUITABLE : Kind.BROKEN;
-      case 502, 504 -> Kind.BROKEN;
-      case 400, 413, 422 -> BEYOND_THIS_ENGINE.matcher(body).find() ? Kind.UNSUITABLE : null;
+      case 401, 403, 404, 405 -> ErrorCode.UNAVAILABLE;
+      case 429, 503 -> ErrorCode.OVERLOADED;
+      case 501 -> ErrorCode.UNSUITABLE;
+      case 500 -> isCausedByRequest(body) ? ErrorCode.UNSUITABLE : ErrorCode.MAY_HAVE_RUN;
+      case 502, 504 -> ErrorCode.MAY_HAVE_RUN;
+      case 400, 413, 422 -> BEYOND_THIS_ENGINE.matcher(body).find() ? ErrorCode.UNSUITABLE : null;
       default -> null;
     };
   }

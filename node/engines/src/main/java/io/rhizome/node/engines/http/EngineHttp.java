@@ -15,9 +15,9 @@ import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.engines.probe.EngineInspector;
 import io.rhizome.node.engines.probe.EnginePage;
 import io.rhizome.node.models.weights.NameWeights;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -69,8 +69,8 @@ public final class EngineHttp implements AutoCloseable {
       EngineAddress engine,
       String key,
       EngineRequest request,
-      EngineListener reply) {
-    EngineResponseReader reader = new EngineResponseReader(engine, loop, reply);
+      ResponseListener listener) {
+    EngineResponseReader reader = new EngineResponseReader(engine, loop, listener);
     exchange(loop, engine, key, request, reader);
     return reader;
   }

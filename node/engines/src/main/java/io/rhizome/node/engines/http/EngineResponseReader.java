@@ -4,11 +4,11 @@ package io.rhizome.node.engines.http;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
-import io.rhizome.node.serving.engine.EngineListener;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -42,7 +42,8 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
 
   private final EngineAddress engine;
   private final EventLoop loop;
-  private final EngineListener reply;
+  private final ResponseListener listener;
+  private final ResponseListener chunkListener;
   private final Queue<byte[]> chunks = new ArrayDeque<>(2);
   private final Map<String, String> headers = new HashMap<>();
 
@@ -60,22 +61,23 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
   private boolean headPassed;
 
   /** The failure to report once the chunks before it have passed. */
-  private @Nullable EngineFailure failure;
+  private @Nullable ServingError failure;
 
   private boolean complete;
   private boolean ended;
   private boolean paused;
 
-  /** True during a call of {@link #reply}, which may ask for more chunks. */
+  /** True during a call of {@link #listener}, which may ask for more chunks. */
   private boolean forwarding;
 
   /** The caller's outstanding demand, in chunks. */
   private long allowed;
 
-  EngineResponseReader(EngineAddress engine, EventLoop loop, EngineListener reply) {
+  EngineResponseReader(EngineAddress engine, EventLoop loop, ResponseListener listener) {
     this.engine = engine;
     this.loop = loop;
-    this.reply = reply;
+    this.listener = listener;
+    this.chunkListener = listener.chunkListener();
   }
 
   @Override
@@ -90,7 +92,7 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
 
   @Override
   public void cancel() {
-    executeLater(() -> abort(Kind.CANCELLED, "the request was cancelled"));
+    executeLater(() -> abort(ErrorCode.CANCELLED, "the request was cancelled"));
   }
 
   private void executeLater(Runnable task) {
@@ -169,40 +171,40 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
   }
 
   /** Judges a response that ended before its head was passed on. */
-  private Optional<EngineFailure> failureOf(byte[] body) {
+  private Optional<ServingError> failureOf(byte[] body) {
     if (isError()) {
       return EngineErrors.failure(new ErrorResponse(status, headers, body));
     }
-    return WholeAnswers.isAborted(body)
-        ? Optional.of(EngineFailure.brokeOff("the engine aborted its answer"))
+    return AbortedResponses.isAborted(body)
+        ? Optional.of(ServingError.engineBroke("the engine aborted its answer"))
         : Optional.empty();
   }
 
   @Override
   public void onUnsent(Throwable cause) {
-    fail(Kind.REFUSED, "the engine cannot be reached; `rhizome engine ls` says why");
+    fail(ErrorCode.UNAVAILABLE, "the engine cannot be reached; `rhizome engine ls` says why");
   }
 
   @Override
   public void onBroken() {
-    fail(EngineFailure.brokeOff("the engine closed the connection before the end of its answer"));
+    fail(ServingError.engineBroke("the engine closed the connection before the end of its answer"));
   }
 
   /** Closes the connection, and fails without the chunks that still wait. */
-  private void abort(Kind kind, String why) {
+  private void abort(ErrorCode code, String why) {
     if (connection != null) {
       connection.close();
     }
     chunks.clear();
     complete = false;
-    fail(kind, why);
+    fail(code, why);
   }
 
-  private void fail(Kind kind, String why) {
-    fail(new EngineFailure(kind, why, 0));
+  private void fail(ErrorCode code, String why) {
+    fail(new ServingError(code, why));
   }
 
-  private void fail(EngineFailure cause) {
+  private void fail(ServingError cause) {
     connection = null;
     failure = cause;
     forward();
@@ -217,7 +219,7 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
       forwardChunks();
     } catch (RuntimeException e) {
       log.error("unexpected error in the response of {}", engine, e);
-      executeLater(() -> abort(Kind.BROKEN, "internal error"));
+      executeLater(() -> abort(ErrorCode.MAY_HAVE_RUN, "internal error"));
     } finally {
       forwarding = false;
     }
@@ -227,11 +229,11 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
   private void forwardChunks() {
     if (!headPassed && (!chunks.isEmpty() || complete)) {
       headPassed = true;
-      reply.onHead(status, headers);
+      listener.onHead(status, headers);
     }
     while (allowed > 0 && !chunks.isEmpty()) {
       allowed--;
-      reply.onChunk(chunks.remove());
+      chunkListener.onChunk(chunks.remove());
     }
     if (connection != null && paused == chunks.isEmpty()) {
       paused = !paused;
@@ -239,10 +241,10 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
     }
     if (chunks.isEmpty() && complete) {
       ended = true;
-      reply.onCompleted();
+      listener.onCompleted();
     } else if (chunks.isEmpty() && failure != null) {
       ended = true;
-      reply.onFailed(failure);
+      listener.onFailed(failure);
     }
   }
 }

@@ -131,10 +131,10 @@ public final class EngineHealth {
     return report.state() == EngineState.READY || report.state() == EngineState.BUSY;
   }
 
-  /** The engine sent a part of an answer. */
-  public void onBytes(long nowNanos) {
-    progressNanos = nowNanos;
-    aliveNanos = nowNanos;
+  /** The engine sent a part of an answer at that time, which may be before other events. */
+  public void onBytes(long sentNanos) {
+    progressNanos += Math.max(0, sentNanos - progressNanos);
+    aliveNanos += Math.max(0, sentNanos - aliveNanos);
   }
 
   /** Schedules a probe at once, because a request failed. */

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.queue;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.engines.probe.EngineHealth;
 import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.admission.Admission;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -73,6 +73,11 @@ public final class EngineQueue {
 
   private long drainProgressNanos;
 
+  /** True if a chunk has come since the last call of {@link #takeChunkNanos}. */
+  private boolean hasNewChunk;
+
+  private long chunkNanos;
+
   /** Carries out decisions in order. A send that fails at once does not recurse into the next. */
   private final SerialContext decisions =
       new SerialContext(error -> log.error("unexpected error in the queue of an engine", error));
@@ -94,9 +99,9 @@ public final class EngineQueue {
       EngineModel model,
       EngineRequest request,
       Requester requester,
-      Function<EngineListener, StreamHandle> send,
-      EngineListener reply) {
-    Run run = new Run(model, new SilentWork(request), requester, send, reply);
+      Function<ResponseListener, StreamHandle> send,
+      ResponseListener listener) {
+    Run run = new Run(model, new SilentWork(request), requester, send, listener);
     synchronized (this) {
       slots.declare(model.slots());
       runs.add(run);
@@ -118,6 +123,13 @@ public final class EngineQueue {
   /** The number of requests that have a slot. */
   public synchronized int running() {
     return admission.running();
+  }
+
+  /** Returns the time of the latest chunk, if one has come since the last call. */
+  public synchronized OptionalLong takeChunkNanos() {
+    OptionalLong taken = hasNewChunk ? OptionalLong.of(chunkNanos) : OptionalLong.empty();
+    hasNewChunk = false;
+    return taken;
   }
 
   public synchronized boolean isIdle() {
@@ -243,12 +255,13 @@ public final class EngineQueue {
   }
 
   /** A request that waits for the engine or runs there. The lock of the queue guards its state. */
-  private final class Run implements StreamHandle, EngineListener {
+  private final class Run implements StreamHandle, ResponseListener {
     private final Ticket<Run> ticket;
     private final Priority priority;
     private final SilentWork work;
-    private final Function<EngineListener, StreamHandle> send;
-    private final EngineListener reply;
+    private final Function<ResponseListener, StreamHandle> send;
+    private final ResponseListener listener;
+    private final ResponseListener chunkListener;
     private final DeferredCall call = new DeferredCall();
 
     /** False if the time of the answer says nothing about the model: it loads, or has failed. */
@@ -276,8 +289,8 @@ public final class EngineQueue {
         EngineModel model,
         SilentWork work,
         Requester requester,
-        Function<EngineListener, StreamHandle> send,
-        EngineListener reply) {
+        Function<ResponseListener, StreamHandle> send,
+        ResponseListener listener) {
       this.ticket =
           new Ticket<>(
               model.ownName(),
@@ -289,7 +302,8 @@ public final class EngineQueue {
       this.work = work;
       this.timed = model.loaded();
       this.send = send;
-      this.reply = reply;
+      this.listener = listener;
+      this.chunkListener = listener.chunkListener();
     }
 
     private void start() {
@@ -310,14 +324,14 @@ public final class EngineQueue {
         call.set(send.apply(this));
       } catch (RuntimeException e) {
         log.error("unexpected error in a request for {}", engine, e);
-        onFailed(new EngineFailure(Kind.REFUSED, "internal error", 0));
+        onFailed(new ServingError(ErrorCode.UNAVAILABLE, "internal error"));
       }
     }
 
     private void reject(String why, long retryNanos) {
       runs.remove(this);
       decisions.executeLater(
-          () -> reply.onFailed(new EngineFailure(Kind.OVERLOADED, why, retryNanos)));
+          () -> listener.onFailed(new ServingError(ErrorCode.OVERLOADED, why, retryNanos)));
     }
 
     /** Frees the slot, if the request still has it. */
@@ -388,7 +402,7 @@ public final class EngineQueue {
         }
       }
       if (waited) {
-        onFailed(new EngineFailure(Kind.CANCELLED, "the request was cancelled", 0));
+        onFailed(ServingError.cancelled());
       } else {
         call.cancel();
       }
@@ -412,7 +426,7 @@ public final class EngineQueue {
           schedule(admission.onLimitChanged(begunNanos));
         }
       }
-      reply.onHead(status, withTime(headers));
+      listener.onHead(status, withTime(headers));
       decisions.drain();
     }
 
@@ -420,7 +434,7 @@ public final class EngineQueue {
       Map<String, String> all = RequestTiming.ofModel(begunNanos - sentNanos).addTo(headers);
       if (timed && priority == Priority.BATCH) {
         all.put(
-            StreamReply.ENGINE_MICROS,
+            ResponseListener.ENGINE_MICROS,
             Long.toString(TimeUnit.NANOSECONDS.toMicros(begunNanos - sentNanos)));
       }
       return all;
@@ -432,31 +446,35 @@ public final class EngineQueue {
         demand--;
         progressNanos = clock.getAsLong();
         progress.onBytes(progressNanos);
+        hasNewChunk = true;
+        chunkNanos = progressNanos;
         chunksPassed++;
         lastChunk = bytes;
         if (draining.contains(this)) {
           drainProgressNanos = progressNanos;
         }
       }
-      reply.onChunk(bytes);
+      chunkListener.onChunk(bytes);
     }
 
     @Override
     public void onCompleted() {
       end(true);
-      reply.onCompleted();
+      listener.onCompleted();
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
-      if (failure.response() != null && failure.kind() != Kind.OVERLOADED) {
+    public void onFailed(ServingError failure) {
+      if (failure.response() != null && failure.code() != ErrorCode.OVERLOADED) {
         synchronized (EngineQueue.this) {
           progress.onBytes(clock.getAsLong());
         }
       }
       end(false);
-      reply.onFailed(
-          givenUp ? new EngineFailure(Kind.BROKEN, "the engine does not answer", 0) : failure);
+      listener.onFailed(
+          givenUp
+              ? new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine does not answer")
+              : failure);
     }
 
     private void end(boolean complete) {

@@ -3,18 +3,20 @@ package io.rhizome.node.engines.tenants;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.probe.EngineKind;
 import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.policy.access.ApiKey;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
-import io.rhizome.node.serving.engine.WholeAnswer;
+import io.rhizome.node.serving.engine.SmallResponse;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,16 +58,17 @@ public final class PromptCaches {
       EngineModel model,
       EngineRequest request,
       Requester requester,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> engine,
-      EngineListener reply) {
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> engine,
+      ResponseListener listener) {
     String salt = request.headers().get(EngineRequest.CACHE_SALT);
     if (salt != null && (kind == EngineKind.VLLM || kind == EngineKind.SGLANG)) {
       Resend call =
-          new Resend(reply, failure -> refusesSalt(failure) ? engine.apply(request, reply) : null);
+          new Resend(
+              listener, failure -> refusesSalt(failure) ? engine.apply(request, listener) : null);
       return call.start(with(request, "\"cache_salt\":\"" + salt + '"', requester, engine, call));
     }
     if (kind != EngineKind.LLAMA_CPP || !EnginePaths.generatesText(request)) {
-      return engine.apply(request, reply);
+      return engine.apply(request, listener);
     }
     // Callers without a key are on a machine of the mesh's owner, who is the default tenant.
     String tenant = requester.tenant().isEmpty() ? ApiKey.DEFAULT_TENANT : requester.tenant();
@@ -77,7 +80,7 @@ public final class PromptCaches {
     SlotOwners.Use use =
         owners.begin(
             tenant, requester.tenant().isEmpty(), requester.prompt(), model.slots(), steerable);
-    EngineListener watched = new Watched(use, reply);
+    ResponseListener watched = new Watched(use, listener);
     List<String> fields = new ArrayList<>();
     if (use.slot >= 0) {
       fields.add("\"id_slot\":" + use.slot);
@@ -92,21 +95,21 @@ public final class PromptCaches {
       return engine.apply(request, watched);
     }
     DeferredCall call = new DeferredCall();
-    EngineFailure kept =
-        new EngineFailure(
-            EngineFailure.Kind.REFUSED, "the engine did not clear another tenant's cache", 0);
+    ServingError kept =
+        new ServingError(ErrorCode.UNAVAILABLE, "the engine did not clear another tenant's cache");
     var unused =
         CompletableFuture.allOf(
                 use.foreign.stream()
                     .map(
                         slot ->
-                            new WholeAnswer(answer -> engine.apply(overwrite(model, slot), answer))
+                            new SmallResponse(
+                                    answer -> engine.apply(overwrite(model, slot), answer))
                                 .body)
                     .toArray(CompletableFuture[]::new))
             .whenComplete(
                 (done, failure) ->
                     call.set(
-                        failure == null ? engine.apply(request, watched) : kept.report(watched)));
+                        failure == null ? engine.apply(request, watched) : watched.refuse(kept)));
     return call;
   }
 
@@ -129,9 +132,9 @@ public final class PromptCaches {
   }
 
   /** Old versions of vLLM refuse the field. Their errors for other faults may quote it, too. */
-  private static boolean refusesSalt(EngineFailure failure) {
+  private static boolean refusesSalt(ServingError failure) {
     ErrorResponse error = failure.response();
-    return failure.kind() == EngineFailure.Kind.UNSUITABLE
+    return failure.code() == ErrorCode.UNSUITABLE
         && error != null
         && new String(error.body(), StandardCharsets.UTF_8).contains("cache_salt");
   }
@@ -141,8 +144,8 @@ public final class PromptCaches {
       EngineRequest request,
       String members,
       Requester requester,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> engine,
-      EngineListener reply) {
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> engine,
+      ResponseListener listener) {
     byte[] body = request.body();
     int end = body.length - 1;
     while (end > 0 && body[end] != '}') {
@@ -150,25 +153,24 @@ public final class PromptCaches {
     }
     byte[] last = ("," + members + "}").getBytes(StandardCharsets.UTF_8);
     if (!requester.reserve(end + last.length)) {
-      return EngineFailure.noMemory().report(reply);
+      return listener.refuse(ServingError.noMemory());
     }
     byte[] edited = Arrays.copyOf(body, end + last.length);
     System.arraycopy(last, 0, edited, end, last.length);
     return engine.apply(
-        new EngineRequest(request.method(), request.path(), request.headers(), edited), reply);
+        new EngineRequest(request.method(), request.path(), request.headers(), edited), listener);
   }
 
   /** Forwards an answer, or that of another request if the first fails in a certain way. */
-  private static final class Resend implements EngineListener, StreamHandle {
-    private final EngineListener reply;
-    private final Function<EngineFailure, @Nullable StreamHandle> again;
+  private static final class Resend extends ForwardingListener implements StreamHandle {
+    private final Function<ServingError, @Nullable StreamHandle> again;
     private final DeferredCall first = new DeferredCall();
 
     /** Gets all demand too, because a request that is refused takes no chunks. */
     private final DeferredCall second = new DeferredCall();
 
-    Resend(EngineListener reply, Function<EngineFailure, @Nullable StreamHandle> again) {
-      this.reply = reply;
+    Resend(ResponseListener listener, Function<ServingError, @Nullable StreamHandle> again) {
+      super(listener);
       this.again = again;
     }
 
@@ -190,25 +192,10 @@ public final class PromptCaches {
     }
 
     @Override
-    public void onHead(int status, Map<String, String> headers) {
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      reply.onChunk(bytes);
-    }
-
-    @Override
-    public void onCompleted() {
-      reply.onCompleted();
-    }
-
-    @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       StreamHandle next = again.apply(failure);
       if (next == null) {
-        reply.onFailed(failure);
+        super.onFailed(failure);
       } else {
         second.set(next);
       }
@@ -216,30 +203,32 @@ public final class PromptCaches {
   }
 
   /** Tells a slot's use when the engine has read the prompt, and when it is done. */
-  private record Watched(SlotOwners.Use use, EngineListener reply) implements EngineListener {
+  private static final class Watched extends ForwardingListener {
+    private final SlotOwners.Use use;
+
+    Watched(SlotOwners.Use use, ResponseListener listener) {
+      super(listener);
+      this.use = use;
+    }
+
     @Override
     public void onHead(int status, Map<String, String> headers) {
       if (status == 200) {
         use.onRead();
       }
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      reply.onChunk(bytes);
+      super.onHead(status, headers);
     }
 
     @Override
     public void onCompleted() {
       use.onEnded();
-      reply.onCompleted();
+      super.onCompleted();
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       use.onEnded();
-      reply.onFailed(failure);
+      super.onFailed(failure);
     }
   }
 }

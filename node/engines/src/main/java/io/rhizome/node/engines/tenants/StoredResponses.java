@@ -35,7 +35,8 @@ public final class StoredResponses {
         new EngineRequest(
             request.method(), ids.path(request.path()), request.headers(), ids.body(request)),
         (engine, reply) ->
-            new FilteredReply(reply, ResponseIdFilter.RESPONSE_IDS, ids::clientId).start(engine));
+            new FilteredResponse(reply, ResponseIdFilter.RESPONSE_IDS, ids::clientId)
+                .start(engine));
   }
 
   private String path(String path) {

@@ -2,14 +2,15 @@
 package io.rhizome.node.engines.tenants;
 
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
 import io.rhizome.node.serving.engine.ResponseOrigin;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -43,35 +44,35 @@ public final class TenantIsolation {
   public StreamHandle call(
       EngineRequest request,
       Requester requester,
-      EngineListener reply,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> send) {
+      ResponseListener listener,
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> send) {
     boolean anonymous = requester.tenant().isEmpty();
     if (anonymous
         && !request.headers().containsKey(EngineRequest.CACHE_SALT)
         && !SALT.isIn(request.body())) {
-      return send.apply(request, reply);
+      return send.apply(request, listener);
     }
     TenantRequest own =
         new TenantRequest(request, requester, new TenantIds(keys(), requester.tenant()));
     if (!anonymous && own.namesForeignResponse()) {
       String why = "the path's id is not a response of tenant '%s'".formatted(requester.tenant());
-      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, ResponseOrigin.notFound(why))
-          .report(reply);
+      return listener.refuse(
+          new ServingError(ErrorCode.UNSUITABLE, why, 0, ResponseOrigin.notFound(why)));
     }
     EngineRequest edited;
     try {
       edited = anonymous ? own.editSalts() : own.edit();
     } catch (MalformedException e) {
-      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, String.valueOf(e.getMessage()), 0)
-          .report(reply);
+      return listener.refuse(
+          new ServingError(ErrorCode.UNSUITABLE, String.valueOf(e.getMessage())));
     }
     if (!edited.sharesBodyWith(request) && !requester.reserve(edited.body().length)) {
-      return EngineFailure.noMemory().report(reply);
+      return listener.refuse(ServingError.noMemory());
     }
     if (anonymous || !request.path().startsWith("/v1/responses")) {
-      return send.apply(edited, reply);
+      return send.apply(edited, listener);
     }
-    return new FilteredReply(reply, ResponseIdFilter.ALL_IDS, own::tenantId)
+    return new FilteredResponse(listener, ResponseIdFilter.ALL_IDS, own::tenantId)
         .start(answer -> send.apply(edited, answer));
   }
 

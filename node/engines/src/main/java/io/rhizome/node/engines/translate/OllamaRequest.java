@@ -7,11 +7,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.JsonRequestBody;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ public final class OllamaRequest {
   private final boolean mayCut;
 
   /** Null if the client speaks Ollama's API. */
-  private final @Nullable Supplier<AnswerFormat> answers;
+  private final @Nullable Supplier<ResponseFormat> answers;
 
   private OllamaRequest(
       EngineRequest given,
@@ -64,7 +64,7 @@ public final class OllamaRequest {
       ObjectNode rest,
       boolean exact,
       boolean mayCut,
-      @Nullable Supplier<AnswerFormat> answers) {
+      @Nullable Supplier<ResponseFormat> answers) {
     this.given = given;
     this.path = path;
     this.start = start;
@@ -152,12 +152,12 @@ public final class OllamaRequest {
     if (asked instanceof ObjectNode fields) {
       fields.remove(List.of("messages", "input", "prompt", "system")); // Answers need the rest.
     }
-    Supplier<AnswerFormat> answers =
+    Supplier<ResponseFormat> answers =
         () ->
             switch (route) {
-              case "/v1/messages" -> new MessagesAnswer(asked, clock.instant());
-              case "/v1/responses" -> new ResponsesAnswer(asked, clock.instant());
-              default -> new ChatAnswer(asked, !route.equals("/v1/completions"), clock.instant());
+              case "/v1/messages" -> new MessagesResponse(asked, clock.instant());
+              case "/v1/responses" -> new ResponsesApiResponse(asked, clock.instant());
+              default -> new ChatResponse(asked, !route.equals("/v1/completions"), clock.instant());
             };
     boolean mayCut =
         route.equals("/v1/responses") && asked.path("truncation").asText().equals("auto");
@@ -213,12 +213,12 @@ public final class OllamaRequest {
       boolean cut,
       Requester requester,
       ParserThreads threads,
-      BiFunction<EngineRequest, EngineListener, StreamHandle> engine,
-      EngineListener reply) {
+      BiFunction<EngineRequest, ResponseListener, StreamHandle> engine,
+      ResponseListener listener) {
     EngineRequest own = join(rest.deepCopy(), contextTokens, cut);
     return answers == null
-        ? engine.apply(own, reply)
-        : new TranslatedReply(answers.get(), requester, threads, reply)
+        ? engine.apply(own, listener)
+        : new TranslatedResponse(answers.get(), requester, threads, listener)
             .start(answer -> engine.apply(own, answer));
   }
 

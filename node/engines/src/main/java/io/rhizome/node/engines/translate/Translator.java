@@ -5,20 +5,21 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
-import io.rhizome.node.engines.translate.EmbeddingAnswer.Shape;
+import io.rhizome.node.engines.translate.EmbeddingResponse.Shape;
 import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.engine.AdaptedRequest;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
 import io.rhizome.node.serving.engine.TokenizerCall;
 import io.rhizome.node.serving.engine.UnloadRequest;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -44,7 +45,7 @@ public record Translator(
     Requester requester,
     ParserThreads threads,
     InstantSource clock,
-    BiFunction<EngineRequest, EngineListener, StreamHandle> engine) {
+    BiFunction<EngineRequest, ResponseListener, StreamHandle> engine) {
   static final String CONTINUE = "continue_final_message";
 
   private static final String EMBEDDINGS = "/v1/embeddings";
@@ -73,15 +74,14 @@ public record Translator(
     try {
       JsonNode asked = Fields.readTree(request.body(), requester).orElse(null);
       return asked == null
-          ? AdaptedRequest.failing(request, EngineFailure.noMemory())
+          ? AdaptedRequest.failing(request, ServingError.noMemory())
           : translate(asked);
     } catch (MalformedException | IOException e) {
       // An Ollama with the same model may take the request.
       String why = String.valueOf(e.getMessage());
       ErrorResponse error =
           isOllama(request) ? new ErrorResponse(400, JSON_TYPE, OllamaErrors.of(why)) : null;
-      return AdaptedRequest.failing(
-          request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, error));
+      return AdaptedRequest.failing(request, new ServingError(ErrorCode.UNSUITABLE, why, 0, error));
     }
   }
 
@@ -102,7 +102,7 @@ public record Translator(
   }
 
   private AdaptedRequest text(JsonNode asked, boolean chat) throws MalformedException {
-    TextAnswer format = new TextAnswer(asked, chat, clock);
+    TextResponse format = new TextResponse(asked, chat, clock);
     boolean empty =
         chat
             ? Fields.array(asked, "messages").isEmpty()
@@ -117,16 +117,16 @@ public record Translator(
         : send(text.path(), text.body(), format);
   }
 
-  private AdaptedRequest sendLimited(TextRequest text, AnswerFormat format) {
-    long tokens = text.body().path("max_tokens").asLong(AnswerLimit.NONE);
+  private AdaptedRequest sendLimited(TextRequest text, ResponseFormat format) {
+    long tokens = text.body().path("max_tokens").asLong(ResponseLimit.NONE);
     EngineRequest unlimited = post(text.path(), text.body().without("max_tokens"));
-    AnswerLimit limit = new AnswerLimit(unlimited, tokens, model.contextTokens(), engine);
+    ResponseLimit limit = new ResponseLimit(unlimited, tokens, model.contextTokens(), engine);
     if (text.isChat()) {
       return converting(unlimited, format, limit::sendChat);
     }
     EngineRequest tokenize =
         TokenizerCall.request(model.requestName(), text.body().path("prompt").asText(), true);
-    return converting(unlimited, format, reply -> limit.sendCompletion(tokenize, reply));
+    return converting(unlimited, format, listener -> limit.sendCompletion(tokenize, listener));
   }
 
   private AdaptedRequest embed(JsonNode asked) throws MalformedException {
@@ -149,7 +149,7 @@ public record Translator(
     return send(
         EMBEDDINGS,
         embeddingBody(input),
-        new EmbeddingAnswer(Shape.OLLAMA, name, dimensions > 0 ? dimensions : Integer.MAX_VALUE));
+        new EmbeddingResponse(Shape.OLLAMA, name, dimensions > 0 ? dimensions : Integer.MAX_VALUE));
   }
 
   private AdaptedRequest embedOne(JsonNode asked) throws MalformedException {
@@ -159,7 +159,7 @@ public record Translator(
     return send(
         EMBEDDINGS,
         embeddingBody(asked.path("prompt")),
-        new EmbeddingAnswer(Shape.OLLAMA_SINGLE, "", Integer.MAX_VALUE));
+        new EmbeddingResponse(Shape.OLLAMA_SINGLE, "", Integer.MAX_VALUE));
   }
 
   private static ObjectNode embeddingBody(JsonNode input) {
@@ -183,7 +183,7 @@ public record Translator(
     return send(
         "/api/embed",
         body,
-        new EmbeddingAnswer(shape, model.requestName(), EmbeddingAnswer.UNCHANGED));
+        new EmbeddingResponse(shape, model.requestName(), EmbeddingResponse.UNCHANGED));
   }
 
   private AdaptedRequest shorten(JsonNode asked) throws MalformedException {
@@ -197,7 +197,7 @@ public record Translator(
     return send(
         EMBEDDINGS,
         embeddingBody(asked.path("input")),
-        new EmbeddingAnswer(
+        new EmbeddingResponse(
             base64 ? Shape.OPENAI_BASE64 : Shape.OPENAI, model.requestName(), dimensions.asInt()));
   }
 
@@ -223,9 +223,9 @@ public record Translator(
     return shown;
   }
 
-  private AdaptedRequest send(String path, ObjectNode body, AnswerFormat format) {
+  private AdaptedRequest send(String path, ObjectNode body, ResponseFormat format) {
     EngineRequest sent = post(path, body);
-    return converting(sent, format, reply -> engine.apply(sent, reply));
+    return converting(sent, format, listener -> engine.apply(sent, listener));
   }
 
   private EngineRequest post(String path, ObjectNode body) {
@@ -237,15 +237,17 @@ public record Translator(
   }
 
   private AdaptedRequest converting(
-      EngineRequest sent, AnswerFormat format, Function<EngineListener, StreamHandle> send) {
+      EngineRequest sent, ResponseFormat format, Function<ResponseListener, StreamHandle> send) {
     return new AdaptedRequest(
         sent,
-        (unused, reply) -> new TranslatedReply(format, requester, threads, reply).start(send));
+        (unused, listener) ->
+            new TranslatedResponse(format, requester, threads, listener).start(send));
   }
 
   /** Answers without the engine. */
   private AdaptedRequest answer(byte[] body) {
     return new AdaptedRequest(
-        request, (unused, reply) -> TranslatedReply.of(Map.of(), body, requester, threads, reply));
+        request,
+        (unused, listener) -> TranslatedResponse.of(Map.of(), body, requester, threads, listener));
   }
 }

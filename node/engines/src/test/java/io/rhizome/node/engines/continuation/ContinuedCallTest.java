@@ -5,22 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.engines.FakeRequester;
 import io.rhizome.node.engines.translate.Dialect;
 import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
-import io.rhizome.node.serving.api.continuation.KeptAnswer;
+import io.rhizome.node.serving.api.continuation.KeptResponse;
 import io.rhizome.node.serving.api.continuation.TextApi;
 import io.rhizome.node.serving.api.continuation.TextEvent;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
-import io.rhizome.node.serving.engine.TokenReader;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
+import io.rhizome.node.serving.response.TokenReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -147,7 +146,7 @@ data: {'type':'message_stop'}
   }
 
   private StreamHandle send(
-      boolean large, Supplier<EngineRequest> request, Requester requester, EngineListener reply) {
+      boolean large, Supplier<EngineRequest> request, Requester requester, ResponseListener reply) {
     boolean uncut = new String(request.get().body(), UTF_8).contains("\"truncate\":false");
     reply.onHead(contextFull && uncut ? 400 : 200, Map.of());
     try {
@@ -163,9 +162,9 @@ data: {'type':'message_stop'}
   private void breakAfter(String path, String fields, String... old) {
     TextApi api = TextApi.of(path).orElseThrow();
     EngineRequest request = new EngineRequest("POST", path, Map.of(), bytes("{" + fields + "}"));
-    KeptAnswer kept =
-        Objects.requireNonNull(KeptAnswer.of(request, new InFlightBytes(1 << 20, () -> 0)));
-    kept.begin(200, Map.of("content-type", "text/event-stream", StreamReply.WEIGHTS, weights));
+    KeptResponse kept =
+        Objects.requireNonNull(KeptResponse.of(request, new InFlightBytes(1 << 20, () -> 0)));
+    kept.begin(200, Map.of("content-type", "text/event-stream", ResponseListener.WEIGHTS, weights));
     String first =
         opening(api)
             + Stream.of(old).map(piece -> event(api, "first", piece)).collect(Collectors.joining());
@@ -180,7 +179,7 @@ data: {'type':'message_stop'}
         .request(100);
   }
 
-  private final class Client implements EngineListener {
+  private final class Client implements ResponseListener {
     @Override
     public void onHead(int status, Map<String, String> headers) {}
 
@@ -193,7 +192,7 @@ data: {'type':'message_stop'}
     public void onCompleted() {}
 
     @Override
-    public void onFailed(EngineFailure cause) {
+    public void onFailed(ServingError cause) {
       failure = cause.message();
     }
   }

@@ -4,9 +4,10 @@ package io.rhizome.node.engines.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.Reason;
-import io.rhizome.node.serving.engine.EngineFailure;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The errors are recorded from Ollama 0.24.0 and llama.cpp 9222, or from the others' sources. */
 class EngineErrorsTest {
-  private static EngineFailure failure(int status, String body) {
+  private static ServingError failure(int status, String body) {
     ErrorResponse error = new ErrorResponse(status, Map.of(), body.getBytes(UTF_8));
     return EngineErrors.failure(error).orElseThrow();
   }
@@ -56,19 +57,19 @@ class EngineErrorsTest {
           400 | At most 1 image(s) may be provided in one prompt. | UNSUITABLE | 400
           400 | Model only supports text input | UNSUITABLE | 400
           200 | {"error":"The number of tokens to keep from the initial prompt"} | UNSUITABLE | 200
-          200 | {"error":"Unexpected endpoint or method. (POST /api/chat)"} | REFUSED | 200
+          200 | {"error":"Unexpected endpoint or method. (POST /api/chat)"} | UNAVAILABLE | 200
           200 | data: {"error":{"message":"The request queue is full.","code":503}} | OVERLOADED | 200
-          500 | CUDA error: operation not supported | BROKEN | 500
-          500 | llama runner process has terminated: invalid model | BROKEN | 500
-          500 | Context size has been exceeded. | BROKEN | 500
-          404 | 404 page not found | REFUSED | 404
+          500 | CUDA error: operation not supported | MAY_HAVE_RUN | 500
+          500 | llama runner process has terminated: invalid model | MAY_HAVE_RUN | 500
+          500 | Context size has been exceeded. | MAY_HAVE_RUN | 500
+          404 | 404 page not found | UNAVAILABLE | 404
           503 | Loading model | OVERLOADED | 503
           """)
   void keepsTheBodyAndBlamesTheRequestOnlyIfItIsAtFault(
-      int status, String body, EngineFailure.Kind kind, int told) {
-    EngineFailure failure = failure(status, body);
+      int status, String body, ErrorCode kind, int told) {
+    ServingError failure = failure(status, body);
 
-    assertThat(failure.kind()).isEqualTo(kind);
+    assertThat(failure.code()).isEqualTo(kind);
     ErrorResponse response = Objects.requireNonNull(failure.response());
     assertThat(response.status()).isEqualTo(told);
     assertThat(response.body()).asString(UTF_8).isEqualTo(body);
@@ -79,7 +80,7 @@ class EngineErrorsTest {
   void keepsARefusalOfTheNodesKeyFromTheClient(int status, int code) {
     String body = "{\"error\":{\"message\":\"wrong key sk-secret\",\"code\":%d}}".formatted(code);
 
-    EngineFailure failure = failure(status, body);
+    ServingError failure = failure(status, body);
 
     assertThat(failure.response()).isNull();
     assertThat(failure.message()).contains("refuses the node's key").doesNotContain("sk-secret");
@@ -87,10 +88,10 @@ class EngineErrorsTest {
 
   @Test
   void reportsTheFailureThatHelpsTheClientMost() {
-    EngineFailure tooLong = failure(400, "maximum context length");
-    EngineFailure noPath = failure(404, "");
-    EngineFailure full = failure(429, "");
-    EngineFailure away = new EngineFailure(EngineFailure.Kind.REFUSED, "unreachable", 0);
+    ServingError tooLong = failure(400, "maximum context length");
+    ServingError noPath = failure(404, "");
+    ServingError full = failure(429, "");
+    ServingError away = new ServingError(ErrorCode.UNAVAILABLE, "unreachable");
 
     assertThat(tooLong.or(noPath)).isSameAs(tooLong);
     assertThat(tooLong.or(full).or(noPath)).isSameAs(full);

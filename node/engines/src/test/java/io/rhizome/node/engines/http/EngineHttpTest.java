@@ -13,13 +13,13 @@ import io.netty.channel.EventLoop;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.engines.RecordedReply;
+import io.rhizome.node.engines.RecordedResponse;
 import io.rhizome.node.engines.ScriptedServer;
 import io.rhizome.node.engines.probe.EngineInspector;
 import io.rhizome.node.engines.probe.EnginePage;
 import io.rhizome.node.engines.probe.EngineState;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -41,7 +41,7 @@ class EngineHttpTest {
   private static final EventLoops LOOPS = NodeRuntime.system().eventLoops(2);
   private static final EngineHttp HTTP = new EngineHttp(LOOPS, Runnable::run);
 
-  private final RecordedReply reply = new RecordedReply();
+  private final RecordedResponse reply = new RecordedResponse();
 
   @AfterAll
   static void stop() {
@@ -164,7 +164,7 @@ class EngineHttpTest {
     try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, STREAM_HEAD))) {
       send(server).request(10);
 
-      assertThat(reply.next()).startsWith("BROKEN the engine closed");
+      assertThat(reply.next()).startsWith("MAY_HAVE_RUN the engine closed");
     }
   }
 
@@ -178,7 +178,7 @@ class EngineHttpTest {
       try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, start + rest))) {
         send(server).request(10);
 
-        assertThat(reply.next()).startsWith("BROKEN the engine ");
+        assertThat(reply.next()).startsWith("MAY_HAVE_RUN the engine ");
       }
     }
     try (ScriptedServer server =
@@ -198,7 +198,7 @@ class EngineHttpTest {
 
       assertThat(reply.next()).startsWith("head 200");
       assertThat(reply.next()).isEqualTo("chunk one");
-      assertThat(reply.next()).startsWith("BROKEN the engine closed");
+      assertThat(reply.next()).startsWith("MAY_HAVE_RUN the engine closed");
     }
   }
 
@@ -265,7 +265,7 @@ class EngineHttpTest {
 
       send(engine);
 
-      assertThat(reply.next()).startsWith("REFUSED the engine cannot be reached");
+      assertThat(reply.next()).startsWith("UNAVAILABLE the engine cannot be reached");
       assertThat(
               HTTP.post(engine, "", "/", "{}", Duration.ofSeconds(Patience.LIMIT_SECONDS))
                   .get()
@@ -307,20 +307,20 @@ class EngineHttpTest {
 
     send(server);
 
-    assertThat(reply.next()).startsWith("REFUSED the engine cannot be reached");
+    assertThat(reply.next()).startsWith("UNAVAILABLE the engine cannot be reached");
   }
 
   @ParameterizedTest
   @CsvSource({
     "503 Unavailable, loading model, OVERLOADED",
     "429 Too Many, later, OVERLOADED",
-    "404 Not Found, no such model, REFUSED",
-    "401 Unauthorized, wrong key, REFUSED",
+    "404 Not Found, no such model, UNAVAILABLE",
+    "401 Unauthorized, wrong key, UNAVAILABLE",
     "400 Bad Request, This model's maximum context length is 512 tokens, UNSUITABLE",
     "500 Error, Failed to parse messages: Missing 'role' in message, UNSUITABLE",
     "500 Error, Failed to parse tools: Unsupported tool type, UNSUITABLE",
     "501 Not Implemented, not_supported_error, UNSUITABLE",
-    "500 Error, out of memory, BROKEN"
+    "500 Error, out of memory, MAY_HAVE_RUN"
   })
   void mapsErrorsThatAnotherEngineMightAvoidToFailureKinds(String status, String body, String kind)
       throws Exception {

@@ -6,14 +6,15 @@ import static io.rhizome.scheduler.Priority.INTERACTIVE;
 import static io.rhizome.scheduler.Priority.STANDARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.FakeRequester;
-import io.rhizome.node.engines.RecordedReply;
+import io.rhizome.node.engines.RecordedResponse;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Priority;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -40,9 +41,9 @@ class EngineQueueTest {
 
   /** A request, with the engine's side of it. */
   private final class Client implements StreamHandle {
-    final RecordedReply reply = new RecordedReply();
+    final RecordedResponse reply = new RecordedResponse();
     final StreamHandle call;
-    private @Nullable EngineListener engine;
+    private @Nullable ResponseListener engine;
 
     Client(String tenant, Priority priority, long deadlineNanos) {
       Requester requester = new FakeRequester(tenant, Set.of(), Set.of(), priority, deadlineNanos);
@@ -55,13 +56,13 @@ class EngineQueueTest {
               reply);
     }
 
-    private StreamHandle onSent(EngineListener answer) {
+    private StreamHandle onSent(ResponseListener answer) {
       engine = answer;
       sent.add(this);
       return this;
     }
 
-    EngineListener engine() {
+    ResponseListener engine() {
       return Objects.requireNonNull(engine, "the request was not sent");
     }
 
@@ -74,7 +75,7 @@ class EngineQueueTest {
     }
 
     boolean isGivenUp() {
-      return reply.events.contains("BROKEN the engine does not answer");
+      return reply.events.contains("MAY_HAVE_RUN the engine does not answer");
     }
 
     void answer() {
@@ -88,7 +89,7 @@ class EngineQueueTest {
 
     @Override
     public void cancel() {
-      engine().onFailed(new EngineFailure(EngineFailure.Kind.CANCELLED, "at the engine", 0));
+      engine().onFailed(new ServingError(ErrorCode.CANCELLED, "at the engine"));
     }
   }
 
@@ -164,7 +165,7 @@ class EngineQueueTest {
     clients.get(1).call.cancel();
     clients.get(0).call.cancel();
 
-    assertThat(clients.get(1).reply.events).containsExactly("CANCELLED the request was cancelled");
+    assertThat(clients.get(1).reply.events).containsExactly("CANCELLED cancelled by the caller");
     assertThat(sent).containsExactly(clients.get(0), clients.get(2));
     assertThat(queue.load(0).inFlight()).isEqualTo(1);
   }
@@ -204,7 +205,7 @@ class EngineQueueTest {
         .allSatisfy(
             client ->
                 assertThat(client.reply.events)
-                    .containsExactly("BROKEN the engine does not answer"));
+                    .containsExactly("MAY_HAVE_RUN the engine does not answer"));
     assertThat(queue.isIdle()).isTrue();
   }
 

@@ -6,16 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.FakeRequester;
-import io.rhizome.node.engines.RecordedReply;
+import io.rhizome.node.engines.RecordedResponse;
 import io.rhizome.node.engines.probe.EngineKind;
 import io.rhizome.node.engines.translate.Fields;
 import io.rhizome.node.mesh.members.EngineModel;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +31,11 @@ class PromptCachesTest {
   private final TenantIsolation isolation = new TenantIsolation(() -> Bytes.of(new byte[32]));
   private final PromptCaches caches = new PromptCaches();
   private final List<Sent> sent = new ArrayList<>();
-  private final RecordedReply client = new RecordedReply();
+  private final RecordedResponse client = new RecordedResponse();
   private EngineKind kind = EngineKind.VLLM;
   private Map<String, String> headers = Map.of();
 
-  private record Sent(JsonNode body, EngineListener reply) {
+  private record Sent(JsonNode body, ResponseListener reply) {
     String salt() {
       return body.path("cache_salt").asText();
     }
@@ -85,8 +86,7 @@ class PromptCachesTest {
     send("clinic", CHAT, "")
         .reply()
         .onFailed(
-            new EngineFailure(
-                EngineFailure.Kind.UNSUITABLE, "", 0, new ErrorResponse(400, Map.of(), error)));
+            new ServingError(ErrorCode.UNSUITABLE, "", 0, new ErrorResponse(400, Map.of(), error)));
 
     assertThat(sent.get(1).answered().body()).hasSize(1);
     assertThat(client.events).containsExactly("head 200 null", "completed");
@@ -150,7 +150,7 @@ class PromptCachesTest {
       }
       if (random.nextInt(4) == 0) {
         contents[slot] = random.nextBoolean() ? tenant : contents[slot];
-        request.reply().onFailed(new EngineFailure(EngineFailure.Kind.CANCELLED, "", 0));
+        request.reply().onFailed(new ServingError(ErrorCode.CANCELLED, ""));
       } else {
         contents[slot] = tenant;
         request.answered();
@@ -171,7 +171,7 @@ class PromptCachesTest {
     return sent.get(sent.size() - 1);
   }
 
-  private StreamHandle record(EngineRequest request, EngineListener reply) {
+  private StreamHandle record(EngineRequest request, ResponseListener reply) {
     sent.add(new Sent(Fields.parse(new String(request.body(), UTF_8)), reply));
     return StreamHandle.NONE;
   }

@@ -8,12 +8,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.engines.FakeRequester;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -40,9 +40,9 @@ class TenantIsolationTest {
   private int chunkBytes = 1 << 20;
 
   /** One request through the isolation, at an engine that honours the demand for chunks. */
-  private final class Exchange implements EngineListener, StreamHandle {
+  private final class Exchange implements ResponseListener, StreamHandle {
     EngineRequest sent = new EngineRequest("", "", Map.of(), new byte[0]);
-    EngineListener engine = this;
+    ResponseListener engine = this;
     String refusal = "";
     final ByteArrayOutputStream answer = new ByteArrayOutputStream();
     final StreamHandle call;
@@ -98,7 +98,7 @@ class TenantIsolationTest {
     public void onCompleted() {}
 
     @Override
-    public void onFailed(EngineFailure failure) {
+    public void onFailed(ServingError failure) {
       refusal = failure.message();
     }
   }

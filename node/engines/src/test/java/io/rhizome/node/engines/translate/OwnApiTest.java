@@ -75,14 +75,14 @@ class OwnApiTest {
 
   @Test
   void thinkingTextAndCallsAreStreamedInOrder() throws IOException {
-    assertThat(stream(new ChatAnswer(STREAM, true, Instant.EPOCH)))
+    assertThat(stream(new ChatResponse(STREAM, true, Instant.EPOCH)))
         .containsSubsequence(
             "'reasoning':'t'",
             "'content':'x'",
             "'arguments':'{\\'a\\':1}'",
             "'finish_reason':'tool_calls'",
             "[DONE]");
-    assertThat(stream(new MessagesAnswer(STREAM, Instant.EPOCH)))
+    assertThat(stream(new MessagesResponse(STREAM, Instant.EPOCH)))
         .containsSubsequence(
             "event: message_start",
             "'thinking_delta','thinking':'t'",
@@ -93,7 +93,7 @@ class OwnApiTest {
             "content_block_stop','index':2",
             "'stop_reason':'tool_use'",
             "event: message_stop");
-    assertThat(stream(new ResponsesAnswer(STREAM, Instant.EPOCH)))
+    assertThat(stream(new ResponsesApiResponse(STREAM, Instant.EPOCH)))
         .containsSubsequence(
             "event: response.created",
             "'encrypted_content':'t'",
@@ -107,8 +107,8 @@ class OwnApiTest {
 
   @Test
   void aStreamThatFailsOrBreaksOffHasNoNormalEnd() throws IOException {
-    OwnAnswer failed = new ChatAnswer(STREAM, true, Instant.EPOCH);
-    OwnAnswer broken = new ChatAnswer(STREAM, true, Instant.EPOCH);
+    OwnResponse failed = new ChatResponse(STREAM, true, Instant.EPOCH);
+    OwnResponse broken = new ChatResponse(STREAM, true, Instant.EPOCH);
     broken.convertEvent(json(TEXT).toString());
 
     assertThat(failed.convertEvent("{\"error\":\"gone\"}"))
@@ -118,7 +118,7 @@ class OwnApiTest {
     assertThatIOException().isThrownBy(broken::endStream);
   }
 
-  private static String stream(OwnAnswer answer) throws IOException {
+  private static String stream(OwnResponse answer) throws IOException {
     StringBuilder events = new StringBuilder();
     for (String piece : List.of(THOUGHT, TEXT, CALL)) {
       events.append(new String(answer.convertEvent(json(piece).toString()), UTF_8));

@@ -9,9 +9,9 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.BatchLine;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.EnginePaths;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Collects an engine's response to one line of an OpenAI batch. */
-final class BatchLineRun implements StreamReply {
+final class BatchLineRun implements ResponseListener {
   private static final int FIRST_ERROR_STATUS = 400;
 
   /** The result of the item. */
@@ -94,7 +94,7 @@ final class BatchLineRun implements StreamReply {
   }
 
   @Override
-  public void fail(ServingError error) {
+  public void onFailed(ServingError error) {
 
     outcome.complete(ItemOutcomes.of(error));
   }

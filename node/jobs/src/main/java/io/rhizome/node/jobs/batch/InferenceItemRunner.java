@@ -14,22 +14,21 @@ import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RawMessages;
-import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.json.BatchLine;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.dispatch.tensors.InferMessage;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ingress.IngressBody;
 import io.rhizome.node.serving.ingress.Sender;
 import io.rhizome.node.serving.ingress.StreamBody;
 import io.rhizome.node.serving.ingress.TensorBody;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 
@@ -104,9 +103,9 @@ final class InferenceItemRunner implements ItemRunner {
     if (BatchLine.is(parsed)) {
       return runLine(sender, name, parsed);
     }
-    ItemReply reply = new ItemReply();
+    ItemResponse reply = new ItemResponse();
     var unused =
-        ingress.infer(sender, new TensorItem(name, parsed, maxBytes, memory.hold()), reply);
+        ingress.serve(sender, new TensorItem(name, parsed, maxBytes, memory.hold()), reply);
     return reply.outcome;
   }
 
@@ -117,7 +116,7 @@ final class InferenceItemRunner implements ItemRunner {
       BatchLine line = BatchLine.of(item);
       String model = ingress.ownName(name.model());
       BatchLineRun run = new BatchLineRun(line, model, maxBytes - FRAME_BYTES);
-      run.read(ingress.stream(sender, new LineItem(name, line), run));
+      run.read(ingress.serve(sender, new LineItem(name, line), run));
       return run.outcome;
     } catch (MalformedException e) {
       return CompletableFuture.completedFuture(new Failed(String.valueOf(e.getMessage())));
@@ -133,9 +132,9 @@ final class InferenceItemRunner implements ItemRunner {
     }
 
     @Override
-    public byte[] encode(Target target, ModelMetadataResponse model) throws RefusedException {
+    public TensorMessage read(Target target, ModelMetadataResponse model) throws RefusedException {
       // The size limit applied to the item, which has no model name yet.
-      return TensorBody.encode(request.toBuilder(), target, maxBytes + FRAME_BYTES, hold);
+      return TensorBody.forTarget(request.toBuilder(), target, maxBytes + FRAME_BYTES, hold);
     }
 
     @Override
@@ -156,13 +155,13 @@ final class InferenceItemRunner implements ItemRunner {
     }
   }
 
-  private final class ItemReply implements Reply {
+  private final class ItemResponse implements ResponseListener.Unary {
     final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     @Override
-    public void answer(InputStream response, RequestTiming timing) {
-      try (response) {
-        byte[] answer = RawMessages.bytes(response);
+    public void onResponse(Response response) {
+      try {
+        byte[] answer = response.bytes();
         outcome.complete(
             answer.length > maxBytes - FRAME_BYTES
                 ? new Failed(
@@ -175,7 +174,7 @@ final class InferenceItemRunner implements ItemRunner {
     }
 
     @Override
-    public void fail(ServingError error) {
+    public void onFailed(ServingError error) {
       outcome.complete(ItemOutcomes.of(error));
     }
   }

@@ -8,7 +8,7 @@ import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.serving.api.json.BatchLine;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Collections;
 import java.util.HashMap;
@@ -56,7 +56,7 @@ class AnswerEmbeddersTest {
   private String engine(String weights, VectorFingerprint vectors) {
     return ofLine(
             "/v1/embeddings",
-            Map.of(StreamReply.WEIGHTS, weights, StreamReply.VECTORS, vectors.toText()))
+            Map.of(ResponseListener.WEIGHTS, weights, ResponseListener.VECTORS, vectors.toText()))
         .orElseThrow();
   }
 

@@ -8,9 +8,8 @@
  * <p>A rollout: {@code RolloutDriver} -> {@code LiveRollout} -> {@code Rollout} -> {@code
  * CanaryAnalysis}; {@code ModelNames} applies the {@code VersionSplit} to requests.
  *
- * <p>A comparison of answers: {@code TensorIngress} or {@code TaskRun} -> {@code ShadowRun} ->
- * {@code Serving}; then {@code ComparisonMeter} -> {@code AnswerComparison} -> {@code
- * CanaryAnalysis}.
+ * <p>A comparison of answers: {@code IngressRequest} -> {@code ShadowRun} -> {@code Serving}; then
+ * {@code ComparisonMeter} -> {@code AnswerComparison} -> {@code CanaryAnalysis}.
  */
 @NullMarked
 package io.rhizome.node.models.rollout;

@@ -5,7 +5,7 @@
  * in {@code reports.drift}. Start reading at {@link
  * io.rhizome.node.observability.drift.DriftFeature}.
  *
- * <p>A drift score: {@code TensorIngress} -> {@code SampledReplies} -> {@code DriftSampler} ->
+ * <p>A drift score: {@code IngressRequest} -> {@code SampledResponses} -> {@code DriftSampler} ->
  * {@code SampleOutbox} -> the node's report -> the owner's {@code DriftKeeper} -> {@code SiteDrift}
  * -> {@code DriftDetector}.
  */

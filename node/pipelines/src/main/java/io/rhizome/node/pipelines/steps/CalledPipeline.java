@@ -18,18 +18,17 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
+import io.rhizome.node.serving.dispatch.InboundRequest;
 import io.rhizome.node.serving.ingress.ComposedModel;
 import io.rhizome.node.serving.ingress.Sender;
-import java.io.ByteArrayInputStream;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A pipeline without a source. Its response has the outputs of the first step, and the output
@@ -64,10 +63,10 @@ public final class CalledPipeline implements ComposedModel {
   @Override
   public Cancellable serve(
       Sender.Step steps,
-      byte[] message,
-      @Nullable AttachedFrame frame,
+      InboundRequest.ForModel given,
       long deadlineNanos,
-      Reply reply) {
+      ResponseListener listener) {
+    AttachedFrame frame = given.frame();
     IngressCalls calls = new IngressCalls(parts, steps, deadlineNanos);
     InFlightBytes.Hold hold = parts.memory().hold();
     CompletableFuture<ModelInferResponse> response;
@@ -76,9 +75,9 @@ public final class CalledPipeline implements ComposedModel {
       if (refusal.isPresent()) {
         throw new RefusedException(ErrorCode.FORBIDDEN, refusal.get());
       }
-      RefusedException.reserveOrThrow(hold, message.length);
+      RefusedException.reserveOrThrow(hold, given.message().memoryBytes());
       ModelInferRequest request =
-          frame == null ? InferenceCodec.parse(message) : ModelInferRequest.getDefaultInstance();
+          frame == null ? given.message().parse() : ModelInferRequest.getDefaultInstance();
       StepInput input =
           frame == null
               ? new StepInput.Tensors(request)
@@ -93,9 +92,9 @@ public final class CalledPipeline implements ComposedModel {
             (answer, failure) -> {
               hold.release();
               if (failure == null) {
-                reply.answer(new ByteArrayInputStream(answer.toByteArray()), calls.timing());
+                listener.onResponse(Response.of(answer, calls.timing()));
               } else {
-                reply.fail(ApiErrors.of(failure));
+                listener.onFailed(ApiErrors.of(failure));
               }
             });
     return calls;

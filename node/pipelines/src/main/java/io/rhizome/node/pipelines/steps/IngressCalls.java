@@ -18,13 +18,14 @@ import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
-import io.rhizome.node.serving.dispatch.reply.Reply;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ingress.IngressBody;
 import io.rhizome.node.serving.ingress.Sender;
 import io.rhizome.node.serving.ingress.TensorBody;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -76,7 +77,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     // An escalation leaves time to answer without it.
     long timeoutNanos =
         limit == null ? leftNanos : Math.min(TimeUnit.NANOSECONDS.convert(limit), leftNanos / 2);
-    StepReply reply = new StepReply(model);
+    StepResponse reply = new StepResponse(model);
     if (cancelled || timeoutNanos <= 0) {
       reply.expire();
       return reply.response;
@@ -92,7 +93,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
                 ? new AttachedFrame(
                     picture.image(), picture.camera(), parts.blocking(), parts.maxBytes())
                 : null);
-    Cancellable call = parts.ingress().infer(sender, body, reply);
+    Cancellable call = parts.ingress().serve(sender, body, reply);
     current = call;
     // The lookup of a model's metadata does not know the deadline.
     var unused =
@@ -169,9 +170,9 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     }
 
     @Override
-    public byte[] encode(Target target, ModelMetadataResponse model)
+    public TensorMessage read(Target target, ModelMetadataResponse model)
         throws MalformedException, RefusedException {
-      return TensorBody.encode(input.toRequest(model, maxBytes, hold), target, maxBytes, hold);
+      return TensorBody.forTarget(input.toRequest(model, maxBytes, hold), target, maxBytes, hold);
     }
 
     @Override
@@ -180,28 +181,28 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     }
   }
 
-  private final class StepReply implements Reply {
+  private final class StepResponse implements ResponseListener.Unary {
     final CompletableFuture<ModelInferResponse> response = new CompletableFuture<>();
     private final String model;
 
-    StepReply(String model) {
+    StepResponse(String model) {
       this.model = model;
     }
 
     @Override
-    public void answer(InputStream answer, RequestTiming timing) {
-      spent.accumulateAndGet(timing, RequestTiming::plus);
+    public void onResponse(Response answer) {
+      spent.accumulateAndGet(answer.timing(), RequestTiming::plus);
       try (answer) {
-        int bytes = answer.available();
+        int bytes = answer.size();
         if (bytes > StepAnswer.MAX_BYTES) {
-          fail(
+          onFailed(
               new ServingError(
                   ErrorCode.TOO_LARGE,
                   "model '%s' answered with %d bytes, and a step reads %d at most; give it a task or --postprocess"
                       .formatted(model, bytes, StepAnswer.MAX_BYTES)));
           return;
         }
-        ModelInferResponse parsed = ModelInferResponse.parseFrom(answer);
+        ModelInferResponse parsed = answer.tensors();
         if (bytes <= ParserThreads.SMALL_BYTES) {
           response.complete(parsed);
         } else {
@@ -213,12 +214,12 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     }
 
     @Override
-    public void fail(ServingError error) {
+    public void onFailed(ServingError error) {
       response.completeExceptionally(new RefusedException(error));
     }
 
     void expire() {
-      fail(
+      onFailed(
           new ServingError(
               ErrorCode.DEADLINE_EXCEEDED, "model '" + model + "' did not answer in time"));
     }

@@ -4,7 +4,7 @@
  * no leaf when it needs one. Depends on no other feature. Start reading at {@link
  * io.rhizome.node.policy.directory.DirectoryFeature}.
  *
- * <p>A request for a far model: {@code EnteringRequest} -> {@code FarMembers} -> {@code
+ * <p>A request for a far model: {@code IngressRequest} -> {@code FarMembers} -> {@code
  * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryAnswers}.
  *
  * <p>In a protected mesh a leaf also lacks the admissions of other leaves. They come with the

@@ -3,6 +3,7 @@ package io.rhizome.node.serving.dispatch;
 
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private final long version;
   private final Executor context;
   private final Supplier<@Nullable Cancellable> run;
-  private final LocalRun.Listener end;
+  private final ResponseListener listener;
   private long latestNanos;
   private @Nullable Cancellable timer;
   private @Nullable Cancellable running;
@@ -37,7 +38,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
    * @param context runs one task at a time
    * @param run starts the run, which reports its own outcome; returns null if the model is not
    *     loaded
-   * @param end receives the error if the model cannot be loaded in time
+   * @param listener receives the error if the model cannot be loaded in time
    */
   ColdRun(
       ColdLoads loads,
@@ -45,13 +46,13 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
       long version,
       Executor context,
       Supplier<@Nullable Cancellable> run,
-      LocalRun.Listener end) {
+      ResponseListener listener) {
     this.loads = loads;
     this.inbound = inbound;
     this.version = version;
     this.context = context;
     this.run = run;
-    this.end = end;
+    this.listener = listener;
   }
 
   void begin(long nowNanos) {
@@ -72,7 +73,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private void onTimeout() {
     if (!ended && running == null) {
       leave();
-      end.failed(loads.late(inbound.request().model(), version));
+      listener.onFailed(loads.late(inbound.request().model(), version));
     }
   }
 
@@ -99,7 +100,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
         () -> {
           if (!ended) {
             leave();
-            end.failed(error);
+            listener.onFailed(error);
           }
         });
   }

@@ -12,9 +12,9 @@ import io.rhizome.node.mesh.paths.PathTable;
 import io.rhizome.node.mesh.transport.AttemptPath;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
@@ -66,7 +66,7 @@ public interface Forwarder {
       return Prompt.NONE;
     }
 
-    /** An engine began to answer; see {@link StreamReply#onHead}. */
+    /** An engine began to answer; see {@link ResponseListener#onHead}. */
     void onHead(int status, Map<String, String> headers);
 
     /** The next bytes of the body. */

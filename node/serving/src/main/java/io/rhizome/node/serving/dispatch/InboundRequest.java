@@ -5,41 +5,94 @@ import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.models.names.TrialRequest;
-import io.rhizome.node.serving.engine.DeferredCall;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
+import io.rhizome.node.serving.engine.Continuation;
+import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unary request from a client, a job or a peer.
+ * A request from a client, a job or a peer, as {@link Serving} takes it.
  *
- * @param message the encoded {@code ModelInferRequest}; must not be modified
  * @param request the attributes used for routing
- * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
+ * @param deadlineNanos the deadline for the whole response, on the node's monotonic clock; {@link
+ *     Long#MAX_VALUE} for none
  * @param timers the timers of the request's connection
- * @param caller the caller's trace context; null if there is none or tracing is off
+ * @param trace the caller's trace context; null if there is none or tracing is off
  * @param trial receives the outcome if a rollout measures the request
- * @param frame the content of the only input, if the message lacks it
  */
-@SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
 public record InboundRequest(
-    byte[] message,
+    Content content,
     Request request,
     long deadlineNanos,
     Timers timers,
-    @Nullable TraceContext caller,
+    @Nullable TraceContext trace,
     TrialRequest trial,
-    @Nullable AttachedFrame frame) {
-  /** Creates a request that no rollout measures. */
+    RequestStats stats) {
+
+  /** What a request asks, in the protocol of its model. */
+  public sealed interface Content {}
+
+  /**
+   * Tensors for a model in a node. The response comes whole.
+   *
+   * @param frame the content of the only input, if the message lacks it
+   */
+  public record ForModel(TensorMessage message, @Nullable AttachedFrame frame) implements Content {
+    public ForModel(byte[] encoded) {
+      this(TensorMessage.of(encoded), null);
+    }
+  }
+
+  /**
+   * An HTTP request for an engine. The response is streamed.
+   *
+   * @param prompt the hashes of the prompt, as the entry node computed them
+   * @param continuation lets another engine go on if the response breaks off; null for none
+   */
+  public record ForEngine(EngineRequest message, Prompt prompt, @Nullable Continuation continuation)
+      implements Content {
+    public ForEngine(EngineRequest message) {
+      this(message, Prompt.NONE, null);
+    }
+  }
+
+  /** Creates a request that no rollout measures, and that is in no tenant's accounts here. */
   public InboundRequest(
-      byte[] message,
+      Content content,
       Request request,
       long deadlineNanos,
       Timers timers,
-      @Nullable TraceContext caller) {
-    this(message, request, deadlineNanos, timers, caller, TrialRequest.NONE, null);
+      @Nullable TraceContext trace) {
+    this(content, request, deadlineNanos, timers, trace, TrialRequest.NONE, new RequestStats(0));
+  }
+
+  /** Returns the content of a request that is known to be for a model in a node. */
+  public ForModel forModel() {
+    return (ForModel) content;
+  }
+
+  /** Returns the content of a request that is known to be for an engine. */
+  public ForEngine forEngine() {
+    return (ForEngine) content;
+  }
+
+  InboundRequest with(Request routed, long limitedNanos) {
+    return new InboundRequest(content, routed, limitedNanos, timers, trace, trial, stats);
+  }
+
+  InboundRequest with(EngineRequest edited) {
+    return with(new ForEngine(edited, forEngine().prompt(), forEngine().continuation()));
+  }
+
+  private InboundRequest with(Content other) {
+    return new InboundRequest(other, request, deadlineNanos, timers, trace, trial, stats);
   }
 
   /** Encodes the frame on another thread, and then begins an attempt with the whole message. */
@@ -47,19 +100,16 @@ public record InboundRequest(
       Function<InboundRequest, Cancellable> attempt, Consumer<ServingError> onFailure) {
     DeferredCall call = new DeferredCall();
     var unused =
-        Objects.requireNonNull(frame)
-            .embedIn(message)
+        Objects.requireNonNull(forModel().frame())
+            .embedIn(forModel().message().bytes())
             .whenComplete(
                 (whole, failure) -> {
                   if (failure == null) {
-                    call.set(
-                        attempt.apply(
-                            new InboundRequest(
-                                whole, request, deadlineNanos, timers, caller, trial, null)));
+                    call.set(attempt.apply(with(new ForModel(whole)))::cancel);
                   } else {
                     onFailure.accept(AttachedFrame.errorOf(failure));
                   }
                 });
-    return call::cancel;
+    return call;
   }
 }

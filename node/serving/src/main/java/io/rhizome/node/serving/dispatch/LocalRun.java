@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.dispatch;
 
-import io.grpc.MethodDescriptor.Marshaller;
-import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Executor;
@@ -15,37 +13,28 @@ import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.models.store.ModelUse;
 import io.rhizome.node.models.store.ReadyModel;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.dispatch.share.InferRows;
 import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.Batch;
 import io.rhizome.scheduler.admission.Ticket;
 import io.rhizome.store.Manifest;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An attempt on the local executor: decodes the request, waits for admission, runs the model and
- * encodes the response.
+ * An attempt on the local executor: reads the tensors, waits for admission, runs the model and
+ * builds the response.
  *
- * <p>Calls exactly one method of its {@link Listener}, or at most one after cancellation.
- * Thread-safe.
+ * <p>Calls exactly one method of its listener, or at most one after cancellation. Thread-safe.
  */
 final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancellable {
-  private static final Marshaller<ModelInferResponse> RESPONSES =
-      ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
-
-  /** Receives the outcome of the attempt. */
-  interface Listener {
-    void answered(InputStream response, RequestTiming timing);
-
-    void failed(ServingError error);
-  }
 
   private final ServingContext node;
   private final Manifest model;
@@ -56,11 +45,11 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private final boolean ofBatchClass;
   private final long work;
   private final RunTimer timing;
-  private final Listener end;
+  private final ResponseListener listener;
   private final Ticket<AdmissionDriver.Run> ticket;
   private List<Integer> truncated = List.of();
   private int tokenLimit;
-  private @Nullable InputStream response;
+  private @Nullable ModelInferResponse response;
   private @Nullable Cancellable running;
   private boolean cancelled;
 
@@ -72,7 +61,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       InferenceCodec.Decoded decoded,
       String path,
       RunTimer timing,
-      Listener end) {
+      ResponseListener listener) {
     this.node = node;
     this.model = model.manifest();
     this.use = use;
@@ -89,7 +78,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             decoded.textTokens());
     this.path = path;
     this.timing = timing;
-    this.end = end;
+    this.listener = listener;
     Request request = inbound.request();
     this.work = request.work();
     this.ofBatchClass = request.priority() == Priority.BATCH;
@@ -118,14 +107,15 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       long version,
       String path,
       Tracing.@Nullable Span span,
-      Listener end) {
+      ResponseListener listener) {
     Optional<ReadyModel> model = node.models().ready(inbound.request().model(), version);
     if (model.isEmpty()) {
       return null;
     }
-    if (inbound.frame() != null && !ImageSteps.areDeclaredBy(model.get().manifest())) {
+    AttachedFrame frame = inbound.forModel().frame();
+    if (frame != null && !ImageSteps.areDeclaredBy(model.get().manifest())) {
       return inbound.withJpeg(
-          whole -> beginOrFail(node, whole, version, path, span, end), end::failed);
+          whole -> beginOrFail(node, whole, version, path, span, listener), listener::onFailed);
     }
     ModelUse use = node.models().use(model.get().id());
     if (!use.begin(node.clock().getAsLong())) {
@@ -137,19 +127,17 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             node.counters().model(manifest.name(), manifest.version()), node.clock(), span);
     InferenceCodec.Decoded decoded;
     try {
-      AttachedFrame frame = inbound.frame();
+      TensorMessage message = inbound.forModel().message();
       decoded =
-          frame == null
-              ? InferenceCodec.decode(inbound.message())
-              : frame.decode(inbound.message());
+          frame == null ? InferenceCodec.decode(message.parse()) : frame.decode(message.bytes());
     } catch (MalformedException e) {
       ServingError error = new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage()));
       use.end();
       timing.failed(error);
-      end.failed(error);
+      listener.onFailed(error);
       return () -> {};
     }
-    LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
+    LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, listener);
     timing.queued();
     run.ticket.setCost(node.admission().runTimes().workerNanos(manifest.name(), run.work));
     // The last parts of a shared request are single rows. Queries must not queue behind them.
@@ -164,10 +152,10 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       long version,
       String path,
       Tracing.@Nullable Span span,
-      Listener end) {
-    Cancellable begun = begin(node, inbound, version, path, span, end);
+      ResponseListener listener) {
+    Cancellable begun = begin(node, inbound, version, path, span, listener);
     if (begun == null) {
-      end.failed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
+      listener.onFailed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
       return () -> {};
     }
     return begun;
@@ -262,20 +250,20 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       answer = InferenceCodec.withRunTime(answer, timing.workerNanos() / ticket.call().size());
     }
     // ModelInfer is unary, so only the last response is kept.
-    response = RESPONSES.stream(answer);
+    response = answer;
   }
 
   @Override
   public void onCompleted() {
     timing.recordCost(node.admission().runTimes(), model.name(), work, ticket.call().size());
     node.admission().ended(ticket, timing.workerNanos());
-    InputStream answer = response;
+    ModelInferResponse answer = response;
     if (answer == null) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
       return;
     }
     use.end();
-    end.answered(answer, timing.answered());
+    listener.onResponse(Response.of(answer, timing.answered()));
   }
 
   @Override
@@ -291,6 +279,6 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private void fail(ServingError error) {
     use.end();
     timing.failed(error);
-    end.failed(error);
+    listener.onFailed(error);
   }
 }

@@ -5,45 +5,31 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.models.names.TrialRequest;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.dispatch.share.RowsAnswer;
+import io.rhizome.node.serving.dispatch.share.RowsResponse;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Step;
-import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Executes a unary request. */
-final class MessageExecution extends RequestExecution implements Cancellable {
-  private static final Logger log = LoggerFactory.getLogger(MessageExecution.class);
-
-  private final TrialRequest trial;
-
-  private final Reply reply;
-  private final InboundRequest inbound;
-
+/** Executes a request for tensors, whose response comes whole. */
+final class MessageExecution extends RequestExecution {
   MessageExecution(
       ServingContext node,
       InboundRequest inbound,
       Runnable release,
       Dispatch dispatch,
-      Reply reply) {
-    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
-    this.inbound = inbound;
-    this.trial = inbound.trial();
-
-    this.reply = reply;
+      ResponseListener listener) {
+    super(node, inbound, release, dispatch, listener);
   }
 
   @Override
@@ -60,45 +46,40 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   public void onFailed(DispatchError failure) {
     ServingError error = errorOf(failure);
     if (error.code() == ErrorCode.MODEL_FAILED || error.code() == ErrorCode.INVALID) {
-      trial.endWithModelError();
+      inbound().trial().endWithModelError();
     }
     end(error);
   }
 
   @Override
   void fail(ServingError error) {
-    trial.end(false);
-    reply.fail(error);
+    inbound().trial().end(false);
+    listener.onFailed(error);
   }
 
   @Override
-  void sendJoined(RowsAnswer answer) {
+  void sendJoined(RowsResponse joined) {
     succeed(false);
-    trial.end(true);
-    reply.answer(
-        RawMessages.stream(answer.body()), answer.timing().withRestAsQueue(elapsedNanos()));
+    send(Response.of(joined.body(), joined.timing()));
   }
 
-  private void onAnswer(
-      Attempt attempt, InputStream response, RequestTiming timing, @Nullable HopReport report) {
+  private void onResponse(
+      Attempt attempt, NodeId holder, Response response, @Nullable HopReport report) {
     if (onAnswer(attempt, report)) {
-      trial.end(true);
-      reply.answer(response, timing.withRestAsQueue(elapsedNanos()));
+      inbound().stats().setServedBy(node.view().nameOf(holder));
+      send(response);
     } else {
-      close(response);
+      response.close();
     }
   }
 
-  private static void close(InputStream unwanted) {
-    try {
-      unwanted.close();
-    } catch (IOException e) {
-      log.debug("could not close an abandoned response", e);
-    }
+  private void send(Response response) {
+    inbound().trial().end(true);
+    listener.onResponse(response.with(response.timing().withRestAsQueue(elapsedNanos())));
   }
 
   /** An attempt on this node's own executor. */
-  private final class Local extends Attempt implements LocalRun.Listener {
+  private final class Local extends Attempt implements ResponseListener.Unary {
     private final Step.RunHere step;
     private Cancellable running = () -> {};
 
@@ -110,16 +91,16 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     @Override
     protected void begin() {
       Supplier<@Nullable Cancellable> run =
-          () -> LocalRun.begin(node, inbound, step.version(), path(), span, this);
+          () -> LocalRun.begin(node, inbound(), step.version(), path(), span, this);
       Cancellable begun = run.get();
       if (begun != null) {
         running = begun;
-      } else if (step.cold() || node.models().isServed(inbound.request().model(), step.version())) {
-        ColdRun cold = new ColdRun(node.coldLoads(), inbound, step.version(), context, run, this);
+      } else if (step.cold() || node.models().isServed(request().model(), step.version())) {
+        ColdRun cold = new ColdRun(node.coldLoads(), inbound(), step.version(), context, run, this);
         running = cold;
         cold.begin(node.clock().getAsLong());
       } else {
-        failed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
+        onFailed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
       }
     }
 
@@ -129,12 +110,12 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     }
 
     @Override
-    public void answered(InputStream response, RequestTiming timing) {
-      context.execute(() -> onAnswer(this, response, timing, null));
+    public void onResponse(Response response) {
+      context.execute(() -> MessageExecution.this.onResponse(this, node.self(), response, null));
     }
 
     @Override
-    public void failed(ServingError error) {
+    public void onFailed(ServingError error) {
       context.execute(() -> onFailure(this, error, null));
     }
   }
@@ -147,18 +128,18 @@ final class MessageExecution extends RequestExecution implements Cancellable {
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      if (inbound.frame() == null) {
-        return node.forwarder().forward(to, hop, inbound.message(), trace, this);
-      }
-      return inbound.withJpeg(
-          whole -> node.forwarder().forward(to, hop, whole.message(), trace, this),
-          error -> onFailure(error, null));
+      Function<InboundRequest, Cancellable> forward =
+          whole ->
+              node.forwarder().forward(to, hop, whole.forModel().message().bytes(), trace, this);
+      return inbound().forModel().frame() == null
+          ? forward.apply(inbound())
+          : inbound().withJpeg(forward, error -> onFailure(error, null));
     }
 
     @Override
-    public void onAnswer(InputStream response, @Nullable HopReport report) {
+    public void onAnswer(InputStream body, @Nullable HopReport report) {
       traceAnswer(report);
-      context.execute(() -> MessageExecution.this.onAnswer(this, response, timing(report), report));
+      context.execute(() -> onResponse(this, holder(), new Response(body, timing(report)), report));
     }
 
     private RequestTiming timing(@Nullable HopReport report) {

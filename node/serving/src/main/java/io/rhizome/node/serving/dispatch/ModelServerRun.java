@@ -7,15 +7,13 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.store.ModelUse;
 import io.rhizome.node.models.store.ReadyModel;
-import io.rhizome.node.serving.dispatch.stats.ModelCounters;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.DeferredCall;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineFailure.Kind;
-import io.rhizome.node.serving.engine.EngineListener;
+import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
 import io.rhizome.node.serving.engine.UnloadRequest;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Step;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -30,90 +28,83 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   private final ServingContext node;
-  private final InboundStream inbound;
+  private final InboundRequest inbound;
   private final Requester requester;
   private final String model;
   private final Step.RunHere step;
   private final Executor context;
-  private final EngineListener reply;
+  private final Listener listener;
   private final DeferredCall call = new DeferredCall();
   private boolean cancelled;
 
-  /** The version whose server got the request; 0 until then. */
-  private long version;
+  /** The attempt that gets the response. */
+  interface Listener extends ResponseListener {
+    /** The request goes to the server of a version. {@code release} must run when it has ended. */
+    void onSent(long version, Runnable release);
+  }
 
   ModelServerRun(
       ServingContext node,
-      InboundStream inbound,
+      InboundRequest inbound,
       Requester requester,
       Step.RunHere step,
       Executor context,
-      EngineListener reply) {
+      Listener listener) {
     this.node = node;
     this.inbound = inbound;
     this.model = inbound.request().model();
     this.requester = requester;
     this.step = step;
     this.context = context;
-    this.reply = reply;
+    this.listener = listener;
   }
 
   void begin() {
     if (cancelled) {
       return;
     }
-    if (UnloadRequest.matches(inbound.message())) {
+    if (UnloadRequest.matches(inbound.forEngine().message())) {
       String why =
           "field 'keep_alive' is 0, which unloads only Ollama's models; use `rhizome model unload`";
-      reply.onFailed(new EngineFailure(Kind.UNSUITABLE, why, 0));
+      listener.onFailed(new ServingError(ErrorCode.UNSUITABLE, why));
       return;
     }
     Optional<ReadyModel> ready = node.models().ready(model, step.version());
     // A model that is not loaded yet may be placed on the GPU.
     if (node.engines().yieldsGpu()
-        && !inbound.message().insists()
+        && !inbound.forEngine().message().insists()
         && ready.map(loaded -> node.executor().device(loaded.id()).isGpu()).orElse(true)) {
-      reply.onFailed(EngineFailure.declined("this node", model, AttachedEngines.GPU_BUSY));
+      listener.onFailed(ServingError.engineDeclined("this node", model, AttachedEngines.GPU_BUSY));
     } else if (ready.isPresent()
         && node.models().use(ready.get().id()).begin(node.clock().getAsLong())) {
       send(ready.get());
     } else if (step.cold() || node.models().isServed(model, step.version())) {
       node.coldLoads().await(model, step.version(), inbound.deadlineNanos(), this);
     } else {
-      reply.onFailed(new EngineFailure(Kind.REFUSED, "just unloaded", 0));
+      listener.onFailed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
     }
   }
 
-  long version() {
-    return version;
-  }
-
   private void send(ReadyModel ready) {
-    version = ready.manifest().version();
+    long version = ready.manifest().version();
     ModelUse use = node.models().use(ready.id());
-    ModelCounters counters = node.counters().model(model, ready.manifest().version());
     try {
       ModelServer server = node.executor().server(ready.id());
       ModelServer.Instance instance = server.acquire();
-      Runnable release =
+      listener.onSent(
+          version,
           () -> {
             server.release();
             use.end();
-          };
+          });
+      EngineRequest message = inbound.forEngine().message();
       call.set(
           node.engines()
-              .callServer(
-                  model,
-                  ready.id(),
-                  server,
-                  instance,
-                  inbound.message(),
-                  requester,
-                  new CountedReply(reply, counters, node.clock(), release)));
+              .callServer(model, ready.id(), server, instance, message, requester, listener));
     } catch (InferenceException e) {
-      use.end();
-      counters.addFailure(ErrorCode.UNAVAILABLE, 0);
-      reply.onFailed(new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), RETRY_NANOS));
+      listener.onSent(version, use::end);
+      listener.onFailed(
+          new ServingError(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage()), RETRY_NANOS));
     }
   }
 
@@ -124,8 +115,9 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
 
   @Override
   public void failed(ServingError error) {
-    Kind kind = error.code() == ErrorCode.OVERLOADED ? Kind.OVERLOADED : Kind.REFUSED;
-    reply.onFailed(new EngineFailure(kind, error.message(), error.retryNanos()));
+    ErrorCode code =
+        error.code() == ErrorCode.OVERLOADED ? ErrorCode.OVERLOADED : ErrorCode.UNAVAILABLE;
+    listener.onFailed(new ServingError(code, error.message(), error.retryNanos()));
   }
 
   @Override

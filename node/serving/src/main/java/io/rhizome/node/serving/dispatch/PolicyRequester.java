@@ -7,6 +7,7 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.routing.Routing;
 import io.rhizome.node.serving.engine.Requester;
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -22,6 +23,7 @@ record PolicyRequester(
     Request request,
     Prompt prompt,
     long deadlineNanos,
+    RequestStats stats,
     InFlightBytes.Hold hold,
     ModelAccess access,
     Routing routing,

@@ -14,6 +14,7 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Step;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -119,6 +120,11 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   @Override
   protected final void cancel() {
     sent.cancel();
+  }
+
+  /** Returns the node that is to run the request. */
+  final NodeId holder() {
+    return Objects.requireNonNullElse(step.target(), step.to());
   }
 
   /** Returns the time since the request was sent. */

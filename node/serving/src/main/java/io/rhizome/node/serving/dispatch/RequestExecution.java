@@ -12,9 +12,12 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
-import io.rhizome.node.serving.dispatch.share.RowsAnswer;
+import io.rhizome.node.serving.dispatch.share.RowsResponse;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.dispatch.view.RouterPayloads;
+import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver;
@@ -37,12 +40,12 @@ import org.slf4j.MDC;
 
 /**
  * Executes one request. A {@link DispatchDriver} starts local and remote attempts, and the client
- * receives exactly one outcome. Subclasses implement the attempts and the reply.
+ * receives exactly one outcome. Subclasses implement the attempts and the response.
  *
  * <p>All state is confined to the {@link SerialContext}, which runs one task at a time on the
  * threads that deliver events.
  */
-abstract class RequestExecution implements DispatchDriver.Port {
+abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(RequestExecution.class);
 
   /** The failures of a remote attempt that count against its link. */
@@ -53,9 +56,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
   final Tracing.@Nullable Span span;
   final SerialContext context = new SerialContext(this::onDefect);
   final LoadDomain domain;
+  final ResponseListener listener;
   private final Timers timers;
   private final Runnable release;
   private final long startedNanos;
+  private InboundRequest inbound;
   private Request request;
   private DispatchDriver driver;
   private @Nullable ServingError finalError;
@@ -78,24 +83,25 @@ abstract class RequestExecution implements DispatchDriver.Port {
   /**
    * Creates an execution; {@link #start} runs it.
    *
-   * @param release frees the request's resources; runs once, before the final reply
+   * @param release frees the request's resources; runs once, before the listener hears of the end
    */
   RequestExecution(
       ServingContext node,
-      Request request,
-      Timers timers,
-      @Nullable TraceContext caller,
+      InboundRequest inbound,
       Runnable release,
-      Dispatch dispatch) {
+      Dispatch dispatch,
+      ResponseListener listener) {
     this.node = node;
+    this.inbound = inbound;
+    this.listener = listener;
+    this.request = inbound.request();
     this.domain = node.domains().of(request.model());
-    this.request = request;
-    this.timers = timers;
+    this.timers = inbound.timers();
     this.release = release;
     this.startedNanos = node.clock().getAsLong();
     this.driver = new DispatchDriver(this, domain.peers(), request, dispatch);
     Tracing tracing = node.tracing();
-    this.span = tracing == null ? null : tracing.arrived(request, caller);
+    this.span = tracing == null ? null : tracing.arrived(request, inbound.trace());
   }
 
   /** Creates a local attempt. */
@@ -120,8 +126,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
   /**
    * Replaces {@link #start} for a shared request. If its parts give up, it runs whole after all.
    */
-  final void awaitParts(
-      CompletableFuture<RowsAnswer> joined, InFlightBytes.Hold hold, long deadlineNanos) {
+  final void awaitParts(CompletableFuture<RowsResponse> joined, InFlightBytes.Hold hold) {
+    long deadlineNanos = inbound.deadlineNanos();
     Runnable timer =
         deadlineNanos == Long.MAX_VALUE
             ? () -> {}
@@ -137,7 +143,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
             (answer, failure) -> context.execute(() -> onPartsEnded(answer, failure)));
   }
 
-  private void onPartsEnded(@Nullable RowsAnswer answer, @Nullable Throwable failure) {
+  private void onPartsEnded(@Nullable RowsResponse answer, @Nullable Throwable failure) {
     if (ended) {
       return;
     }
@@ -154,7 +160,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   /**
    * Sends the joined answer of the parts to the client, and calls {@link #succeed} before its end.
    */
-  abstract void sendJoined(RowsAnswer answer);
+  abstract void sendJoined(RowsResponse answer);
 
   /** Returns the trace context for the request's parts; null if tracing is off. */
   final @Nullable TraceContext trace() {
@@ -162,12 +168,14 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   /** Cancels the request on behalf of the client. */
-  public void cancel() {
-    context.execute(() -> end(new ServingError(ErrorCode.CANCELLED, "cancelled by the caller")));
+  @Override
+  public final void cancel() {
+    context.execute(() -> end(ServingError.cancelled()));
   }
 
   /** Restarts with a replacement request after the previous one failed. */
-  final void restart(Request next, Dispatch dispatch) {
+  final void restart(EngineRequest message, Request next, Dispatch dispatch) {
+    inbound = inbound.with(message);
     request = next;
     finalError = null;
     reasons = Set.of();
@@ -183,6 +191,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
     return node.clock().getAsLong() - startedNanos;
   }
 
+  final InboundRequest inbound() {
+    return inbound;
+  }
+
+  /** Returns the attributes by which the next attempt is routed. */
   final Request request() {
     return request;
   }
@@ -411,9 +424,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   final void succeed(boolean here) {
     finish();
     node.outcomes().addAnswered(here);
-    if (request.isEntering()) {
-      node.outcomes().minute().addSuccess(request.model(), elapsedNanos());
-    }
+
     if (span != null) {
       span.end();
     }
@@ -425,7 +436,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     driver.end();
     finish();
-    node.outcomes().addFailed(request, error.code());
+    node.outcomes().addFailed(error.code());
     withTraceId(
         () ->
             log.debug(

@@ -23,8 +23,8 @@ final class ResponseAffinity {
   private ResponseAffinity() {}
 
   /** Returns the message with the entry node's decisions on its name, which holders obey. */
-  static EngineRequest withKeptWeights(InboundStream inbound, AttachedEngines engines) {
-    EngineRequest message = inbound.message();
+  static EngineRequest withKeptWeights(InboundRequest inbound, AttachedEngines engines) {
+    EngineRequest message = inbound.forEngine().message();
     String kept =
         inbound.request().isEntering() ? engines.keptWeights(inbound.request().model()) : "";
     if (kept.isEmpty()) {
@@ -40,19 +40,19 @@ final class ResponseAffinity {
    * the holder that it has. If the engine of a stored response has left the mesh, another may
    * answer: it reports the id as unknown, unless it needs no state.
    */
-  static Request apply(InboundStream inbound, MembershipView members, AttachedEngines engines) {
+  static Request apply(InboundRequest inbound, MembershipView members, AttachedEngines engines) {
     Request request = inbound.request();
     if (!request.isEntering() || !request.path().only().isEmpty()) {
       return request;
     }
     SortedSet<NodeId> only =
-        ResponseOrigin.inRequest(inbound.message())
+        ResponseOrigin.inRequest(inbound.forEngine().message())
             .map(origin -> keepers(request, origin, members))
             .filter(keepers -> !keepers.isEmpty())
             .orElseGet(
                 () ->
                     engines.eligibleHolders(
-                        request.model(), EnginePaths.embeds(inbound.message())));
+                        request.model(), EnginePaths.embeds(inbound.forEngine().message())));
     return only.isEmpty() ? request : request.withPath(request.path().withOnly(only));
   }
 

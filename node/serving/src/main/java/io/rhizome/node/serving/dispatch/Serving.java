@@ -12,7 +12,6 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor;
-import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.AbsentHolders;
@@ -22,16 +21,14 @@ import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.routing.RouteLimits;
 import io.rhizome.node.policy.routing.Routing;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
-import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.dispatch.view.ClusterViewBuilder;
 import io.rhizome.node.serving.dispatch.view.RouterPayloads;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.engine.Continuation;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
@@ -73,9 +70,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entry point for all inference requests, from clients, jobs and peers.
  *
- * <p>{@link #serve} and {@link #stream} check access, shed load, reserve memory and apply the
- * route's limits. A {@link RequestExecution} then asks the router for a node, runs the request
- * locally or forwards it, and retries on failure. Every request ends by its deadline.
+ * <p>{@link #serve} checks access, sheds load, reserves memory and applies the route's limits. A
+ * {@link RequestExecution} then asks the router for a node, runs the request locally or forwards
+ * it, and retries on failure. Every request ends by its deadline.
  *
  * <p>Thread-safe; does not block.
  */
@@ -246,134 +243,99 @@ public final class Serving {
   }
 
   /**
-   * Starts serving a request. Calls {@code reply} exactly once with the outcome.
+   * Starts serving a request.
    *
-   * @return a handle that cancels the request
+   * @return a handle that asks for the chunks of a stream, or cancels the request
    */
-  public Cancellable serve(InboundRequest inbound, Reply reply) {
-    return serve(inbound, reply, context);
+  public StreamHandle serve(InboundRequest inbound, ResponseListener listener) {
+    return serve(inbound, listener, context);
   }
 
   /**
    * Serves a request that no client waits for. No node counts its outcome or its demand, so that
    * shedding it raises no alert.
-   *
-   * @return a handle that cancels the request
    */
-  public Cancellable serveUncounted(InboundRequest inbound, Reply reply) {
-    return serve(inbound, reply, unobserved);
+  public StreamHandle serveUncounted(InboundRequest inbound, ResponseListener listener) {
+    return serve(inbound, listener, unobserved);
   }
 
-  Cancellable serve(InboundRequest inbound, Reply reply, ServingContext node) {
+  StreamHandle serve(InboundRequest inbound, ResponseListener listener, ServingContext node) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
-    ServingError refusal =
-        admit(
-            inbound.request(),
-            inbound.timers(),
-            hold,
-            InferenceCodec.memoryBytes(inbound.message()));
+    ServingError refusal = admit(inbound, hold);
     if (refusal != null) {
-      node.outcomes().addFailed(inbound.request(), refusal.code());
-      reply.fail(overload.withJitter(inbound.request(), refusal));
-      return () -> {};
+      hold.close();
+      node.outcomes().addFailed(refusal.code());
+      return listener.refuse(overload.withJitter(inbound.request(), refusal));
     }
-    RouteLimits limits = limits(inbound.request());
-    InboundRequest limited =
-        new InboundRequest(
-            inbound.message(),
-            applyLimits(inbound.request(), limits)
-                .withSize(inbound.request().bytes(), RequestCosts.workOf(inbound.message())),
-            applyLimits(inbound.deadlineNanos(), limits),
-            inbound.timers(),
-            inbound.caller(),
-            inbound.trial(),
-            inbound.frame());
-    Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
     activeRequests.incrementAndGet();
-    MessageExecution execution =
-        new MessageExecution(node, limited, () -> release(hold), dispatch, reply);
+    RouteLimits limits = limits(inbound.request());
+    RequestExecution execution =
+        inbound.content() instanceof InboundRequest.ForModel
+            ? newMessageExecution(node, inbound, limits, hold, listener)
+            : newStreamExecution(node, inbound, limits, hold, listener);
     Sharing shares = sharingOf(node);
-    if (shares == null || !shares.start(limited, limits, execution)) {
+    if (shares == null || !shares.start(execution, limits)) {
       execution.start();
     }
     return execution;
   }
 
-  /**
-   * Starts serving a request for an engine's model, and streams the response to {@code reply}.
-   *
-   * @return a handle that requests response chunks or cancels the request
-   */
-  public StreamHandle stream(InboundStream inbound, StreamReply reply) {
-    return stream(inbound, null, reply);
+  private RequestExecution newMessageExecution(
+      ServingContext node,
+      InboundRequest inbound,
+      RouteLimits limits,
+      InFlightBytes.Hold hold,
+      ResponseListener listener) {
+    long work = RequestCosts.workOf(inbound.forModel().message());
+    Request request =
+        applyLimits(inbound.request(), limits).withSize(inbound.request().bytes(), work);
+    long deadlineNanos = applyLimits(inbound.deadlineNanos(), limits);
+    return new MessageExecution(
+        node,
+        inbound.with(request, deadlineNanos),
+        () -> release(hold),
+        dispatch(request, deadlineNanos, limits),
+        listener);
   }
 
-  /**
-   * Like {@link #stream(InboundStream, StreamReply)}, for a client's request.
-   *
-   * @param continuation lets another engine go on if the answer breaks off; null for none
-   */
-  public StreamHandle stream(
-      InboundStream inbound, @Nullable Continuation continuation, StreamReply reply) {
-    return stream(inbound, continuation, reply, context);
-  }
-
-  StreamHandle stream(
-      InboundStream inbound,
-      @Nullable Continuation continuation,
-      StreamReply reply,
-      ServingContext node) {
-    InFlightBytes.Hold hold = inFlightBytes.hold();
-    int bytes = inbound.message().body().length + STREAM_BYTES;
-    Request request = inbound.request();
-    ServingError refusal = admit(request, inbound.timers(), hold, bytes);
-    String full = refusal == null ? waitingStreams.enter(request, bytes) : null;
-    if (full != null) {
-      hold.close();
-      refusal = new ServingError(ErrorCode.OVERLOADED, full);
-    }
-    if (refusal != null) {
-      node.outcomes().addFailed(inbound.request(), refusal.code());
-      reply.fail(overload.withJitter(inbound.request(), refusal));
-      return StreamHandle.NONE;
-    }
+  private RequestExecution newStreamExecution(
+      ServingContext node,
+      InboundRequest inbound,
+      RouteLimits limits,
+      InFlightBytes.Hold hold,
+      ResponseListener listener) {
     domains.onStream(inbound.request().model(), membership.get());
-    RouteLimits limits = limits(inbound.request());
-    InboundStream limited =
-        new InboundStream(
-            ResponseAffinity.withKeptWeights(inbound, engines),
-            applyLimits(ResponseAffinity.apply(inbound, membership.get(), engines), limits),
-            applyLimits(inbound.deadlineNanos(), limits),
-            inbound.timers(),
-            inbound.caller(),
-            inbound.prompt());
-    activeRequests.incrementAndGet();
+    Request request =
+        applyLimits(ResponseAffinity.apply(inbound, membership.get(), engines), limits);
+    long deadlineNanos = applyLimits(inbound.deadlineNanos(), limits);
+    Continuation continuation = inbound.forEngine().continuation();
     PolicyRequester requester =
         new PolicyRequester(
-            limited.request(),
-            limited.prompt(),
-            limited.deadlineNanos(),
+            request,
+            inbound.forEngine().prompt(),
+            deadlineNanos,
+            inbound.stats(),
             hold,
             access,
             routing,
             membership);
-    StreamExecution execution =
-        new StreamExecution(
-            node,
-            limited,
-            () -> release(hold),
-            () -> waitingStreams.leave(request, bytes),
-            next -> dispatch(next, limited.deadlineNanos(), limits),
-            requester,
-            continuation == null
-                ? null
-                : new StreamRecovery(continuation, limits, requester, membership, counters),
-            reply);
-    Sharing shares = sharingOf(node);
-    if (shares == null || !shares.start(limited, limits, execution)) {
-      execution.start();
-    }
-    return execution;
+    return new StreamExecution(
+        node,
+        inbound
+            .with(ResponseAffinity.withKeptWeights(inbound, engines))
+            .with(request, deadlineNanos),
+        () -> release(hold),
+        () -> waitingStreams.leave(request, streamBytes(inbound)),
+        next -> dispatch(next, deadlineNanos, limits),
+        requester,
+        continuation == null
+            ? null
+            : new StreamRecovery(continuation, limits, requester, membership, counters),
+        listener);
+  }
+
+  private static int streamBytes(InboundRequest inbound) {
+    return inbound.forEngine().message().body().length + STREAM_BYTES;
   }
 
   /**
@@ -417,8 +379,8 @@ public final class Serving {
   }
 
   /** Checks access and overload, then reserves memory. Returns the error, or null on success. */
-  private @Nullable ServingError admit(
-      Request request, Timers timers, InFlightBytes.Hold hold, int bytes) {
+  private @Nullable ServingError admit(InboundRequest inbound, InFlightBytes.Hold hold) {
+    Request request = inbound.request();
     try {
       access.requireModel(request.client().tenant(), request.names());
     } catch (AccessException e) {
@@ -436,11 +398,18 @@ public final class Serving {
     ServingError behind =
         request.isEntering()
             ? null
-            : Overload.shed(timers, request.priority(), request.client().tenant());
+            : Overload.shed(inbound.timers(), request.priority(), request.client().tenant());
     if (behind != null) {
       return behind;
     }
-    return hold.grow(bytes) ? null : ServingError.memoryFull(hold);
+    if (inbound.content() instanceof InboundRequest.ForModel tensors) {
+      return hold.grow(tensors.message().memoryBytes()) ? null : ServingError.memoryFull(hold);
+    }
+    if (!hold.grow(streamBytes(inbound))) {
+      return ServingError.memoryFull(hold);
+    }
+    String full = waitingStreams.enter(request, streamBytes(inbound));
+    return full == null ? null : new ServingError(ErrorCode.OVERLOADED, full);
   }
 
   private Dispatch dispatch(Request request, long deadlineNanos, RouteLimits limits) {

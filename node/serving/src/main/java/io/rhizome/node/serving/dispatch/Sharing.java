@@ -7,14 +7,14 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.policy.routing.RouteLimits;
-import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.serving.dispatch.share.EmbeddingRows;
 import io.rhizome.node.serving.dispatch.share.InferRows;
 import io.rhizome.node.serving.dispatch.share.PartCall;
 import io.rhizome.node.serving.dispatch.share.Rows;
-import io.rhizome.node.serving.dispatch.share.RowsAnswer;
+import io.rhizome.node.serving.dispatch.share.RowsResponse;
 import io.rhizome.node.serving.dispatch.share.SharedRun;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Cost;
@@ -24,7 +24,6 @@ import io.rhizome.scheduler.share.ShareHolders;
 import io.rhizome.store.Manifest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -80,108 +79,78 @@ final class Sharing {
         node.missing().isStored(request.model(), request.version()) ? null : weights);
   }
 
-  /** Starts a request for tensors in parts. Returns false if the caller must start it whole. */
-  boolean start(InboundRequest whole, RouteLimits limits, RequestExecution execution) {
-    if (!whole.request().isEntering()
-        || RequestHead.countRows(whole.message()) < 2
-        || !RequestHead.hasBytesInput(whole.message())) {
+  /** Starts a request in parts. Returns false if the caller must start it whole. */
+  boolean start(RequestExecution execution, RouteLimits limits) {
+    InboundRequest whole = execution.inbound();
+    if (!whole.request().isEntering()) {
       return false;
     }
-    Optional<ShareHolders> found = findHolders(whole.request(), limits);
+    return whole.content() instanceof InboundRequest.ForModel tensors
+        ? shareTensors(execution, limits, tensors.message())
+        : shareEmbeddings(execution, limits, whole.forEngine().message());
+  }
+
+  private boolean shareTensors(RequestExecution execution, RouteLimits limits, TensorMessage all) {
+    if (all.countRows() < 2 || !all.hasBytesInput()) {
+      return false;
+    }
+    Optional<ShareHolders> found = findHolders(execution.request(), limits);
     found.ifPresent(
-        holders -> {
-          Parts parts =
-              new Parts(
-                  execution,
-                  whole.deadlineNanos(),
-                  (request, message, call) ->
-                      call.handle()
-                          .set(
-                              serving.serve(
-                                  new InboundRequest(
-                                      message,
-                                      request,
-                                      whole.deadlineNanos(),
-                                      whole.timers(),
-                                      execution.trace()),
-                                  call,
-                                  node)));
-          parts.start(
-              holders,
-              manifests
-                  .apply(whole.request().model(), holders.version())
-                  .thenApplyAsync(model -> InferRows.read(whole.message(), model), parts.parser()));
-        });
+        holders ->
+            new Parts(execution, InboundRequest.ForModel::new)
+                .start(
+                    holders,
+                    manifests
+                        .apply(execution.request().model(), holders.version())
+                        .thenApplyAsync(model -> InferRows.read(all.bytes(), model), this::parse)));
     return found.isPresent();
   }
 
-  /** Does the same for a request to an engine. */
-  boolean start(InboundStream whole, RouteLimits limits, RequestExecution execution) {
-    EngineRequest all = whole.message();
+  private boolean shareEmbeddings(
+      RequestExecution execution, RouteLimits limits, EngineRequest all) {
     if (!EmbeddingRows.mayBeIn(all)) {
       return false;
     }
     long bytes = all.body().length;
     Optional<ShareHolders> found =
         findHolders(
-            whole.request().withSize(bytes, RequestCosts.workOfTexts(bytes, bytes)), limits);
+            execution.request().withSize(bytes, RequestCosts.workOfTexts(bytes, bytes)), limits);
+    Function<byte[], InboundRequest.Content> part =
+        body ->
+            new InboundRequest.ForEngine(
+                new EngineRequest(all.method(), all.path(), all.headers(), body));
     found.ifPresent(
-        holders -> {
-          Parts parts =
-              new Parts(
-                  execution,
-                  whole.deadlineNanos(),
-                  (request, body, call) -> {
-                    EngineRequest part =
-                        new EngineRequest(all.method(), all.path(), all.headers(), body);
-                    call.handle()
-                        .set(
-                            serving.stream(
-                                new InboundStream(
-                                    part,
-                                    request,
-                                    whole.deadlineNanos(),
-                                    whole.timers(),
-                                    execution.trace()),
-                                null,
-                                call,
-                                node));
-                  });
-          parts.start(
-              holders,
-              CompletableFuture.completedFuture(all)
-                  .thenApplyAsync(EmbeddingRows::read, parts.parser()));
-        });
+        holders ->
+            new Parts(execution, part)
+                .start(
+                    holders,
+                    CompletableFuture.completedFuture(all)
+                        .thenApplyAsync(EmbeddingRows::read, this::parse)));
     return found.isPresent();
   }
 
-  /** Sends a part in the protocol of its request. */
-  private interface PartSender {
-    void send(Request request, byte[] message, PartCall call);
+  private void parse(Runnable task) {
+    parsers.accept(true, task);
   }
 
   /** The port of one run. */
   private final class Parts implements SharedRun.Port {
     private final RequestExecution execution;
-    private final long deadlineNanos;
-    private final PartSender sender;
+    private final InboundRequest whole;
+    private final Function<byte[], InboundRequest.Content> contentOfPart;
     private final Request row;
 
-    Parts(RequestExecution execution, long deadlineNanos, PartSender sender) {
+    Parts(RequestExecution execution, Function<byte[], InboundRequest.Content> contentOfPart) {
       this.execution = execution;
-      this.deadlineNanos = deadlineNanos;
-      this.sender = sender;
+      this.whole = execution.inbound();
+      this.contentOfPart = contentOfPart;
       this.row = execution.request().withSize(0, Cost.ROW_WORK);
     }
 
-    Executor parser() {
-      return task -> parsers.accept(true, task);
-    }
-
     void start(ShareHolders holders, CompletableFuture<Optional<Rows>> reading) {
-      CompletableFuture<RowsAnswer> result = new CompletableFuture<>();
+      CompletableFuture<RowsResponse> result = new CompletableFuture<>();
       InFlightBytes.Hold hold = serving.inFlightBytes().hold();
-      execution.awaitParts(result, hold, deadlineNanos);
+      execution.awaitParts(result, hold);
       var unused =
           reading
               .thenAccept(
@@ -211,7 +180,14 @@ final class Sharing {
       node.counters()
           .addDemand(
               row, Math.min(MAX_DEMAND_PER_PART, Math.max(1, waitingNanos / WANTED_WAIT_NANOS)));
-      sender.send(request, message, call);
+      InboundRequest part =
+          new InboundRequest(
+              contentOfPart.apply(message),
+              request,
+              whole.deadlineNanos(),
+              whole.timers(),
+              execution.trace());
+      call.handle().set(serving.serve(part, call, node));
     }
 
     @Override

@@ -10,15 +10,14 @@ import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.dispatch.share.RowsAnswer;
+import io.rhizome.node.serving.dispatch.share.RowsResponse;
 import io.rhizome.node.serving.dispatch.stats.ModelCounters;
-import io.rhizome.node.serving.engine.EngineFailure;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.EventSplitter;
+import io.rhizome.node.serving.response.RequestStats;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
@@ -44,23 +43,25 @@ import org.jspecify.annotations.Nullable;
  * Executes a request for an engine's model and streams the response. If a client's stream breaks
  * off, its {@link StreamRecovery} may restart the execution with a request for the rest.
  */
-final class StreamExecution extends RequestExecution implements StreamHandle {
+final class StreamExecution extends RequestExecution {
   /** A stream without a chunk for this long may be about to break. */
   private static final long STALL_NANOS = 500_000_000L;
 
   private static final int JOINED_CHUNK_BYTES = 64 << 10;
+  private static final int FIRST_ERROR_STATUS = 400;
+  private static final int FIRST_SERVER_ERROR_STATUS = 500;
 
   /** The rest of a shared request's answer, which the client has not taken yet. */
   private @Nullable ByteBuffer joined;
 
-  private InboundStream inbound;
   private final Function<Request, Dispatch> dispatches;
 
   /** Null unless the answer is text for a client of this node. */
   private final @Nullable StreamRecovery recovery;
 
   private EngineRefusals refusals = new EngineRefusals();
-  private final StreamReply reply;
+  private final EventParser events;
+  private final ResponseListener chunkListener;
 
   /** Runs once, when an engine starts to respond or the request ends before that. */
   private final Runnable onWaitEnded;
@@ -84,27 +85,25 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
   StreamExecution(
       ServingContext node,
-      InboundStream inbound,
+      InboundRequest inbound,
       Runnable release,
       Runnable onWaitEnded,
       Function<Request, Dispatch> dispatches,
       Requester requester,
       @Nullable StreamRecovery recovery,
-      StreamReply reply) {
-    super(
-        node,
-        inbound.request(),
-        inbound.timers(),
-        inbound.caller(),
-        release,
-        dispatches.apply(inbound.request()));
+      ResponseListener listener) {
+    super(node, inbound, release, dispatches.apply(inbound.request()), listener);
     this.recovery = recovery;
     this.dispatches = dispatches;
-    this.inbound = inbound;
-    this.reply = reply;
+    this.events = new EventParser(inbound);
+    this.chunkListener = listener.chunkListener();
     this.onWaitEnded = onWaitEnded;
     this.requester = requester;
-    this.lookup = new PromptLookup(inbound.prompt(), domain.prompts());
+    this.lookup = new PromptLookup(inbound.forEngine().prompt(), domain.prompts());
+  }
+
+  private EngineRequest message() {
+    return inbound().forEngine().message();
   }
 
   @Override
@@ -115,10 +114,10 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   @Override
   void start() {
     lastProgressNanos = node.clock().getAsLong();
-    if (inbound.request().isEntering()) {
+    if (inbound().request().isEntering()) {
       context.execute(this::watchIdle);
       LoadRefresh.run(
-          domain, inbound.request(), lookup, inbound.timers(), lastProgressNanos, super::start);
+          domain, inbound().request(), lookup, inbound().timers(), lastProgressNanos, super::start);
     } else {
       super.start();
     }
@@ -155,12 +154,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   }
 
   @Override
-  void sendJoined(RowsAnswer answer) {
-    stopWaiting();
+  void sendJoined(RowsResponse answer) {
     lastProgressNanos = node.clock().getAsLong();
     watchIdle();
     joined = ByteBuffer.wrap(answer.body());
-    reply.onHead(200, answer.timing().withRestAsQueue(elapsedNanos()).addTo(answer.headers()));
+    sendHead(200, answer.headers(), answer.timing());
     sendJoinedChunks();
   }
 
@@ -168,12 +166,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     for (ByteBuffer rest = joined; rest != null && wanted > 0; rest = joined) {
       byte[] chunk = new byte[Math.min(JOINED_CHUNK_BYTES, rest.remaining())];
       rest.get(chunk);
-      wanted--;
-      reply.onChunk(chunk);
+      sendChunk(events.read(chunk, node.clock().getAsLong()));
       if (!rest.hasRemaining()) {
         succeed(false);
         closeStream();
-        reply.onCompleted();
+        listener.onCompleted();
       }
     }
   }
@@ -203,11 +200,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
       boolean lost = error.kind() == DispatchError.Kind.MAY_HAVE_RUN;
       follow(lost ? recovery.onBreak(broken) : new StreamRecovery.Fail(broken));
     } else if (request().isEntering()
-        && !inbound.message().insistsFully()
+        && !message().insistsFully()
         && refusals.callsForInsisting(error)) {
-      restart(inbound.message().insisting(), request());
+      restart(message().insisting(), request());
     } else if (recovery != null && recovery.isMoving()) {
-      follow(recovery.onRefused(inbound.message(), errorOf(error)));
+      follow(recovery.onRefused(message(), errorOf(error)));
     } else {
       end(errorOf(error).with(refusals.response(error)));
     }
@@ -215,7 +212,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
   private void follow(StreamRecovery.Next next) {
     if (next instanceof StreamRecovery.Retry retry) {
-      Request first = inbound.request();
+      Request first = inbound().request();
       SortedSet<NodeId> avoided = new TreeSet<>(first.path().tried());
       avoided.addAll(retry.avoided());
       restart(retry.message(), first.withPath(first.path().withTried(avoided)));
@@ -225,9 +222,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   }
 
   private void restart(EngineRequest message, Request next) {
-    inbound = inbound.with(message);
     refusals = new EngineRefusals();
-    restart(next, dispatches.apply(next));
+    if (message.continues()) {
+      inbound().stats().setContinued();
+    }
+    restart(message, next, dispatches.apply(next));
   }
 
   @Override
@@ -238,30 +237,47 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
   @Override
   void fail(ServingError error) {
-    closeStream();
-    if (recovery != null && error.code() == ErrorCode.MAY_HAVE_RUN) {
-      sendRemainder(recovery.answer());
-      if (recovery.answer().hasOwnEnd()) {
-        reply.onCompleted();
-        return;
-      }
+    boolean brokeOff = recovery != null && error.code() == ErrorCode.MAY_HAVE_RUN;
+    if (brokeOff) {
+      sendRemainder();
     }
-    reply.fail(error);
+    closeStream();
+    if (brokeOff && Objects.requireNonNull(recovery).answer().hasOwnEnd()) {
+      listener.onCompleted();
+    } else {
+      listener.onFailed(error);
+    }
+  }
+
+  private void sendHead(int status, Map<String, String> headers, RequestTiming timing) {
+    stopWaiting();
+    if (status == ErrorCode.INVALID.http() || status == ErrorCode.MODEL_FAILED.http()) {
+      inbound().trial().endWithModelError();
+    } else if (status >= FIRST_ERROR_STATUS) {
+      inbound().trial().end(false);
+    }
+    listener.onHead(status, events.begin(status, headers, timing.withRestAsQueue(elapsedNanos())));
+  }
+
+  private void sendChunk(byte[] bytes) {
+    wanted--;
+    chunkListener.onChunk(bytes);
+    // The listener may find an error in the first chunk, and end the trial itself.
+    inbound().trial().end(true);
   }
 
   /** Sends what was held back. It may be one chunk more than the client asked for. */
-  private void sendRemainder(Continuation answer) {
-    byte[] remainder = answer.remainder();
+  private void sendRemainder() {
+    byte[] remainder = events.remainder(node.clock().getAsLong());
     if (remainder.length > 0) {
-      reply.onChunk(remainder);
+      sendChunk(remainder);
     }
   }
 
   private void closeStream() {
     joined = null;
-    if (recovery != null) {
-      recovery.answer().close();
-    }
+    inbound().trial().end(false);
+    events.close();
     idleTimer.run();
     stopWaiting();
   }
@@ -291,58 +307,52 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     }
     lastProgressNanos = node.clock().getAsLong();
     // A whole answer is not recovered: nothing of it is kept.
-    if (recovery != null && (!waiting || Continuation.isStream(status, headers))) {
+    if (recovery != null && (!waiting || EventSplitter.isStream(status, headers))) {
       recovery.onHead(holder);
     }
     if (waiting) {
-      stopWaiting();
-      Map<String, String> timed = timing.withRestAsQueue(elapsedNanos()).addTo(headers);
-      reply.onHead(status, recovery == null ? timed : recovery.answer().begin(status, timed));
+      sendHead(status, headers, timing);
     }
   }
 
   private void onChunk(Attempt attempt, byte[] bytes) {
     if (driver().isPending(attempt)) {
       lastProgressNanos = node.clock().getAsLong();
-      byte[] passed = recovery == null ? bytes : recovery.answer().pass(bytes);
+      byte[] passed = events.read(bytes, lastProgressNanos);
       if (passed.length == 0) {
         call.request(1);
       } else {
-        wanted--;
-        reply.onChunk(passed);
+        sendChunk(passed);
       }
     }
   }
 
   private void onCompleted(Attempt attempt, @Nullable HopReport report) {
-    Optional<ServingError> broken =
-        recovery == null ? Optional.empty() : recovery.answer().breakAtEnd();
+    Optional<ServingError> broken = events.breakAtEnd();
     if (broken.isPresent()) {
       onFailure(attempt, broken.get(), report);
     } else if (onAnswer(attempt, report)) {
+      sendRemainder();
       closeStream();
-      if (recovery != null) {
-        sendRemainder(recovery.answer());
-      }
-      reply.onCompleted();
+      listener.onCompleted();
     }
   }
 
-  static ErrorCode errorCode(EngineFailure.Kind kind) {
-    return switch (kind) {
-      case OVERLOADED -> ErrorCode.OVERLOADED;
-      case REFUSED -> ErrorCode.UNAVAILABLE;
-      case UNSUITABLE -> ErrorCode.UNSUITABLE;
-      case BROKEN -> ErrorCode.MAY_HAVE_RUN;
-      case CANCELLED -> ErrorCode.CANCELLED;
-    };
-  }
-
-  /** An attempt at an engine of this node. */
-  private final class Local extends Attempt implements EngineListener {
+  /** An attempt at an engine of this node. It keeps the model's counters and cache up to date. */
+  private final class Local extends Attempt implements ModelServerRun.Listener {
     private final Step.RunHere step;
+    private final String model = inbound().request().model();
+    private final RequestStats stats = inbound().stats();
     private StreamHandle engine = StreamHandle.NONE;
-    private Runnable endTurn = () -> {};
+    private EngineCache.@Nullable Turn turn;
+
+    /** Null until the request goes to an engine. */
+    private @Nullable ModelCounters counters;
+
+    private Runnable release = () -> {};
+    private long sentNanos;
+    private long version;
+    private @Nullable ErrorCode statusError;
 
     Local(Step.RunHere step) {
       super(step);
@@ -351,39 +361,61 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
     @Override
     protected void begin() {
-      String model = inbound.request().model();
       Load load = domain.ownLoad().apply(node.clock().getAsLong());
-      EngineCache.Turn turn = domain.cache().begin(inbound.prompt(), load);
-      endTurn = turn::onEnded;
-      EngineListener observed = new CacheObserver(turn, this);
+      turn = domain.cache().begin(requester.prompt(), load);
+      if (turn.isInformative()) {
+        stats.readTokens();
+      }
+      if (message().continues()) {
+        stats.setContinued();
+      }
       if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
-        ModelServerRun run = new ModelServerRun(node, inbound, requester, step, context, observed);
+        ModelServerRun run = new ModelServerRun(node, inbound(), requester, step, context, this);
         engine = run;
         run.begin();
       } else {
-        ModelCounters counters = node.counters().model(model, step.version());
-        EngineListener counted = new CountedReply(observed, counters, node.clock(), () -> {});
-        engine = node.engines().call(model, inbound.message(), requester, counted);
+        onSent(step.version(), () -> {});
+        engine = node.engines().call(model, message(), requester, this);
       }
       begun(engine);
     }
 
     @Override
+    public void onSent(long sentVersion, Runnable onEnded) {
+      version = sentVersion;
+      release = onEnded;
+      counters = node.counters().model(model, sentVersion);
+      sentNanos = node.clock().getAsLong();
+    }
+
+    private EngineCache.Turn turn() {
+      return Objects.requireNonNull(turn);
+    }
+
+    @Override
     protected void cancel() {
-      endTurn.run();
+      if (turn != null) {
+        turn.onEnded();
+      }
       engine.cancel();
     }
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
+      if (status < FIRST_ERROR_STATUS) {
+        turn().onFirstToken();
+      } else {
+        statusError =
+            status < FIRST_SERVER_ERROR_STATUS ? ErrorCode.INVALID : ErrorCode.MODEL_FAILED;
+      }
       context.execute(
           () -> {
             Map<String, String> all = new HashMap<>(headers);
-            all.put(StreamReply.SERVED_BY, node.view().nameOf(node.self()));
-            all.put(StreamReply.PATH, path());
-            all.put(AnsweringModel.NAME_HEADER, inbound.request().model());
-            if (engine instanceof ModelServerRun run) {
-              all.put(AnsweringModel.VERSION_HEADER, Long.toString(run.version()));
+            all.put(SERVED_BY, node.view().nameOf(node.self()));
+            all.put(PATH, path());
+            all.put(AnsweringModel.NAME_HEADER, model);
+            if (engine instanceof ModelServerRun) {
+              all.put(AnsweringModel.VERSION_HEADER, Long.toString(version));
             }
             StreamExecution.this.onHead(this, node.self(), status, all, RequestTiming.in(headers));
           });
@@ -396,50 +428,56 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
     @Override
     public void onCompleted() {
+      finish(statusError);
+      stats.whenStreamEnded(ended -> ended.cachedShare().ifPresent(turn()::onCachedShare));
       context.execute(() -> StreamExecution.this.onCompleted(this, null));
     }
 
     @Override
-    public void onFailed(EngineFailure failure) {
-      ServingError error =
-          new ServingError(
-              errorCode(failure.kind()),
-              failure.message(),
-              failure.retryNanos(),
-              failure.response(),
-              failure.reasons());
+    public void onFailed(ServingError error) {
+      finish(error.code() == ErrorCode.MAY_HAVE_RUN ? ErrorCode.MODEL_FAILED : error.code());
       context.execute(() -> onFailure(this, error, null));
+    }
+
+    private void finish(@Nullable ErrorCode error) {
+      release.run();
+      turn().onEnded();
+      long nanos = node.clock().getAsLong() - sentNanos;
+      if (counters != null && error != null) {
+        counters.addFailure(error, nanos);
+      } else if (counters != null) {
+        counters.addSuccess(0, 0, nanos, 0);
+        counters.addCost(nanos);
+      }
     }
   }
 
   /** An attempt at a peer, which passes the answer of its engine on. */
   private final class Remote extends RemoteAttempt implements Forwarder.StreamResult {
-    private final NodeId holder;
 
     Remote(Step.Forward step) {
       super(StreamExecution.this, step);
-      this.holder = Objects.requireNonNullElse(step.target(), step.to());
     }
 
     @Override
     public Prompt prompt() {
-      return inbound.prompt();
+      return requester.prompt();
     }
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      StreamHandle sent = node.forwarder().stream(to, hop, inbound.message(), trace, this);
+      StreamHandle sent = node.forwarder().stream(to, hop, message(), trace, this);
       begun(sent);
-      return sent::cancel;
+      return sent;
     }
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
-      if (status < CacheObserver.FIRST_ERROR_STATUS) {
-        domain.prompts().onAnswered(holder, inbound.prompt());
+      if (status < FIRST_ERROR_STATUS) {
+        domain.prompts().onAnswered(holder(), requester.prompt());
       }
       context.execute(
-          () -> StreamExecution.this.onHead(this, holder, status, headers, timing(headers)));
+          () -> StreamExecution.this.onHead(this, holder(), status, headers, timing(headers)));
     }
 
     private RequestTiming timing(Map<String, String> headers) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.engine;
 
+import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.function.Function;
 
 /**
@@ -12,7 +15,7 @@ public record AdaptedRequest(EngineRequest request, Relay relay) {
   /** Connects an engine's answer with its receiver. */
   public interface Relay {
     /** Starts the request by calling {@code engine} once, or answers it without the engine. */
-    StreamHandle start(Function<EngineListener, StreamHandle> engine, EngineListener reply);
+    StreamHandle start(Function<ResponseListener, StreamHandle> engine, ResponseListener listener);
   }
 
   /** Returns a request whose answer passes unchanged. */
@@ -21,7 +24,7 @@ public record AdaptedRequest(EngineRequest request, Relay relay) {
   }
 
   /** Returns a request that fails without reaching the engine. */
-  public static AdaptedRequest failing(EngineRequest request, EngineFailure failure) {
-    return new AdaptedRequest(request, (engine, reply) -> failure.report(reply));
+  public static AdaptedRequest failing(EngineRequest request, ServingError failure) {
+    return new AdaptedRequest(request, (engine, listener) -> listener.refuse(failure));
   }
 }

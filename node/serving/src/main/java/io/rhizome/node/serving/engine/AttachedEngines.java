@@ -4,7 +4,10 @@ package io.rhizome.node.serving.engine;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
@@ -33,8 +36,8 @@ public interface AttachedEngines {
 
         @Override
         public StreamHandle call(
-            String model, EngineRequest request, Requester requester, EngineListener reply) {
-          return EngineFailure.noEngine(model).report(reply);
+            String model, EngineRequest request, Requester requester, ResponseListener listener) {
+          return listener.refuse(ServingError.noEngine(model));
         }
       };
 
@@ -83,7 +86,8 @@ public interface AttachedEngines {
    *
    * @param model its name in the mesh
    */
-  StreamHandle call(String model, EngineRequest request, Requester requester, EngineListener reply);
+  StreamHandle call(
+      String model, EngineRequest request, Requester requester, ResponseListener listener);
 
   /** Sends a request to a server that the executor started for a stored model. */
   default StreamHandle callServer(
@@ -93,7 +97,7 @@ public interface AttachedEngines {
       ModelServer.Instance instance,
       EngineRequest request,
       Requester requester,
-      EngineListener reply) {
-    return EngineFailure.noEngine(model).report(reply);
+      ResponseListener listener) {
+    return listener.refuse(ServingError.noEngine(model));
   }
 }

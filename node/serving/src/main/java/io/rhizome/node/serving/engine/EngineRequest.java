@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.engine;
 
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.MalformedException;
 import java.net.URLEncoder;
@@ -74,7 +75,7 @@ public record EngineRequest(String method, String path, Map<String, String> head
   }
 
   /**
-   * Returns this request for another round, after nodes {@linkplain EngineFailure#declined
+   * Returns this request for another round, after nodes {@linkplain ServingError#engineDeclined
    * declined} it. The first call makes it insist, the second insist fully.
    */
   public EngineRequest insisting() {

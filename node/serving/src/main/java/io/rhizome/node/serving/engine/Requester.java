@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.engine;
 
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Optional;
@@ -23,6 +24,11 @@ public interface Requester {
    * Counts an edited copy of the body until the request ends; false if there is no memory for it.
    */
   boolean reserve(int bytes);
+
+  /** The statistics of the request. A request of the node's own has none that anybody fills. */
+  default RequestStats stats() {
+    return new RequestStats(0);
+  }
 
   /** Returns whether the tenant may use a model of that name. */
   boolean mayUse(String model);

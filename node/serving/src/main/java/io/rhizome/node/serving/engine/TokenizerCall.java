@@ -7,6 +7,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -14,11 +16,11 @@ import java.util.function.Function;
 
 /** Has llama.cpp, vLLM or SGLang count the tokens of a text. */
 public final class TokenizerCall {
-  private final WholeAnswer answer;
+  private final SmallResponse answer;
 
   /** Starts the call. {@code send} gives a {@link #request} to the engine. */
-  public TokenizerCall(Function<EngineListener, StreamHandle> send) {
-    answer = new WholeAnswer(send);
+  public TokenizerCall(Function<ResponseListener, StreamHandle> send) {
+    answer = new SmallResponse(send);
   }
 
   /**

@@ -2,9 +2,8 @@
 package io.rhizome.node.serving.ingress;
 
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.serving.dispatch.AttachedFrame;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import org.jspecify.annotations.Nullable;
+import io.rhizome.node.serving.dispatch.InboundRequest;
+import io.rhizome.node.serving.response.ResponseListener;
 
 /** A name that clients call like a model, and that answers by calling models. */
 public interface ComposedModel {
@@ -12,13 +11,10 @@ public interface ComposedModel {
    * Serves a request that has passed the guards. Does not block.
    *
    * @param steps the sender of the requests to the models
-   * @param message an encoded {@code ModelInferRequest}
-   * @param frame the content of the only input, if the message lacks it
    */
   Cancellable serve(
       Sender.Step steps,
-      byte[] message,
-      @Nullable AttachedFrame frame,
+      InboundRequest.ForModel input,
       long deadlineNanos,
-      Reply reply);
+      ResponseListener listener);
 }

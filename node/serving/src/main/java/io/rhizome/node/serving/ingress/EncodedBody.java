@@ -9,6 +9,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.dispatch.tensors.InferMessage;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,12 +56,13 @@ final class EncodedBody implements TensorBody {
   }
 
   @Override
-  public byte[] encode(Target target, ModelMetadataResponse model)
+  public TensorMessage read(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException {
     if (hold == null) {
-      return target.equals(new Target(name.model(), name.version()))
-          ? message
-          : ModelNames.renamed(message, target);
+      return TensorMessage.of(
+          target.equals(new Target(name.model(), name.version()))
+              ? message
+              : ModelNames.renamed(message, target));
     }
     InferMessage parsed = InferMessage.parse(message);
     long bytes = parsed.convertedBytes();
@@ -70,7 +72,7 @@ final class EncodedBody implements TensorBody {
               .formatted(bytes, maxBytes));
     }
     RefusedException.reserveOrThrow(hold, bytes);
-    return TensorBody.encode(parsed.toRaw(maxBytes).toBuilder(), target, maxBytes, hold);
+    return TensorBody.forTarget(parsed.toRaw(maxBytes).toBuilder(), target, maxBytes, hold);
   }
 
   @Override

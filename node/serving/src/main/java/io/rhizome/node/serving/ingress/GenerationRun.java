@@ -10,7 +10,7 @@ import io.rhizome.node.models.names.TrialRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.openai.CompletionReader;
 import io.rhizome.node.serving.api.openai.TextGeneration;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -18,14 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one {@link TextGeneration} on an engine: turns its stream into responses. */
-final class GenerationRun implements StreamReply {
+final class GenerationRun implements ResponseListener {
   private final TextGeneration generation;
   private final Target target;
   private final TrialRequest trial;
   private final @Nullable ResponseParts parts;
 
   /** The text of the last response, or the body of an error. */
-  private final CollectedAnswer rest;
+  private final CollectedResponse rest;
 
   private final CompletionReader reader = new CompletionReader();
   private ByteString prefix;
@@ -36,7 +36,7 @@ final class GenerationRun implements StreamReply {
       Target target,
       TrialRequest trial,
       @Nullable ResponseParts parts,
-      CollectedAnswer rest) {
+      CollectedResponse rest) {
     this.generation = generation;
     this.target = target;
     this.trial = trial;
@@ -78,7 +78,7 @@ final class GenerationRun implements StreamReply {
       }
     } catch (IOException e) {
       trial.endWithModelError();
-      fail(new ServingError(ErrorCode.MODEL_FAILED, "the engine failed: " + e.getMessage()));
+      onFailed(new ServingError(ErrorCode.MODEL_FAILED, "the engine failed: " + e.getMessage()));
     }
   }
 
@@ -87,12 +87,12 @@ final class GenerationRun implements StreamReply {
     if (rest.isError() || reader.isComplete()) {
       rest.onCompleted();
     } else {
-      fail(new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine ended its answer too early"));
+      onFailed(new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine ended its answer too early"));
     }
   }
 
   @Override
-  public void fail(ServingError error) {
-    rest.fail(error);
+  public void onFailed(ServingError error) {
+    rest.onFailed(error);
   }
 }

@@ -14,37 +14,27 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.api.json.AttachedModel;
-import io.rhizome.node.serving.api.openai.TaskRoute;
 import io.rhizome.node.serving.dispatch.Serving;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Priority;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The only way in for inference requests of clients and jobs. A protocol receives a body into
- * counted memory and writes the answer in its own format. {@link TensorIngress} and {@link
- * StreamIngress} do everything between, in this order:
+ * counted memory, and writes the response in its own format. {@link IngressRequest#run} lists all
+ * steps between.
  *
- * <ol>
- *   <li>The key is checked against the current policy. A port has done so before, and has called
- *       {@link #shed}.
- *   <li>The name is resolved, and the tenant's models and limits are checked.
- *   <li>The body is parsed, off the event loops if it is large.
- *   <li>The request gets its class and deadline, and joins a rollout's trial.
- *   <li>It is converted if its model speaks another protocol, and goes to {@link Serving}.
- *   <li>The tokens of its answer are charged.
- * </ol>
- *
- * <p>A refusal goes to the reply like any other error. Thread-safe; does not block an event loop.
+ * <p>A refusal goes to the listener like any other error. Thread-safe; does not block an event
+ * loop.
  */
 public final class Ingress {
   private final Dependencies parts;
   private final OpenInferenceRequests openInference;
-  private final SampledReplies sampled = new SampledReplies();
+  private final SampledResponses sampled = new SampledResponses();
   private volatile Map<String, ? extends ComposedModel> composed = Map.of();
 
   /**
@@ -119,36 +109,38 @@ public final class Ingress {
       byte[] message,
       long timeoutNanos,
       @Nullable ResponseParts earlyParts,
-      Reply reply) {
+      ResponseListener listener) {
     EncodedBody body =
         new EncodedBody(message, timeoutNanos, parts.maxBytes(), parts.serving().inFlightBytes());
     try {
       body.reserve();
     } catch (RefusedException e) {
-      reply.fail(e.error());
-      return () -> {};
+      return listener.refuse(e.error());
     }
-    return infer(sender, body, earlyParts, reply);
-  }
-
-  /** Serves a request of the Open Inference Protocol with one response, by any kind of model. */
-  public Cancellable infer(Sender sender, TensorBody body, Reply reply) {
-    return infer(sender, body, null, reply);
-  }
-
-  private Cancellable infer(
-      Sender sender, TensorBody body, @Nullable ResponseParts earlyParts, Reply reply) {
-    return new TensorIngress(
-            parts, openInference, sampled, composed, sender, body, earlyParts, reply)
-        .run();
+    return serve(sender, body, earlyParts, listener);
   }
 
   /**
-   * Serves a request in an engine's protocol. An engine answers it, or a model of the mesh's own if
-   * its path is a {@link TaskRoute}.
+   * Serves a request by any kind of model. One with a {@link TensorBody} gets a whole response.
+   *
+   * @return a handle that asks for the chunks of a stream, or cancels the request
    */
-  public StreamHandle stream(Sender sender, StreamBody body, StreamReply reply) {
-    return new StreamIngress(parts, sampled, sender, body, reply).run();
+  public StreamHandle serve(Sender sender, IngressBody body, ResponseListener listener) {
+    return serve(sender, body, null, listener);
+  }
+
+  private StreamHandle serve(
+      Sender sender,
+      IngressBody body,
+      @Nullable ResponseParts earlyParts,
+      ResponseListener listener) {
+    Function<IngressRequest, Converter> converter =
+        request ->
+            body instanceof TensorBody tensors
+                ? new TensorConverter(request, openInference, sampled, tensors, earlyParts)
+                : new EngineApiConverter(request, (StreamBody) body);
+    return new IngressRequest(parts, sampled, sender, body, converter, listener)
+        .run(body instanceof TensorBody ? composed : Map.of());
   }
 
   /** Returns the name of the model that a name or an alias stands for. */

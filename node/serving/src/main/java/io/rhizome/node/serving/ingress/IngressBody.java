@@ -24,6 +24,11 @@ public interface IngressBody {
   /** Returns the requested model. May scan the body, but must build nothing large from it. */
   Name name() throws MalformedException, RefusedException;
 
+  /** Returns whether the request is for a language model, which costs tokens. */
+  default boolean usesTokens() {
+    return false;
+  }
+
   /** Returns the time limit that the client set, or 0. Called after the body was parsed. */
   default long timeoutNanos() {
     return 0;

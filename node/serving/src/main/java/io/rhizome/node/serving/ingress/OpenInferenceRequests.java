@@ -10,9 +10,9 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.AttachedModel;
 import io.rhizome.node.serving.api.json.OpenInferenceJson;
-import io.rhizome.node.serving.dispatch.InboundStream;
-import io.rhizome.node.serving.engine.DeferredCall;
+import io.rhizome.node.serving.dispatch.InboundRequest;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.DeferredCall;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
@@ -72,12 +72,13 @@ final class OpenInferenceRequests {
   }
 
   /** Converts the answer to the request with that id, once it is complete. */
-  CompletableFuture<ModelInferResponse> response(CollectedAnswer answer, Target target, String id) {
+  CompletableFuture<ModelInferResponse> response(
+      CollectedResponse answer, Target target, String id) {
     return answer.body.thenApplyAsync(
         body -> answer.label(parse(body, answer).setId(id), target), parts.threads().blocking());
   }
 
-  private ModelInferResponse.Builder parse(byte[] body, CollectedAnswer answer) {
+  private ModelInferResponse.Builder parse(byte[] body, CollectedResponse answer) {
     try {
       int jsonBytes =
           answer.header(OpenInferenceJson.JSON_BYTES).map(Integer::parseInt).orElse(body.length);
@@ -112,16 +113,22 @@ final class OpenInferenceRequests {
     Request request = new RequestHints(Priority.STANDARD, "").request(target, 0, caller);
     DeferredCall call = new DeferredCall();
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
-    CollectedAnswer answer =
-        new CollectedAnswer(hold, MAX_METADATA_BYTES, call, parts.runtime()::nanos);
+    CollectedResponse answer =
+        new CollectedResponse(hold, MAX_METADATA_BYTES, call, parts.runtime()::nanos);
     EngineRequest message =
         new EngineRequest("GET", "/v2/models/" + request.model(), Map.of(), new byte[0]);
     long deadlineNanos = parts.runtime().nanos() + parts.defaultTimeoutNanos();
     call.set(
-        parts.serving().stream(
-            new InboundStream(
-                message, request, deadlineNanos, parts.threads().loops().timers(), null),
-            answer));
+        parts
+            .serving()
+            .serve(
+                new InboundRequest(
+                    new InboundRequest.ForEngine(message),
+                    request,
+                    deadlineNanos,
+                    parts.threads().loops().timers(),
+                    null),
+                answer));
     return answer
         .body
         .whenComplete((body, failure) -> hold.release())

@@ -44,7 +44,12 @@ final class RequestSteps {
 
   /** Makes the next step wait until a lookup has given its result to the consumer. */
   <T> void await(CompletableFuture<T> lookup, Consumer<T> result) {
-    awaited = lookup.thenAccept(result);
+    if (lookup.isDone() && !lookup.isCompletedExceptionally()) {
+      result.accept(lookup.join());
+    } else {
+      CompletableFuture<?> given = lookup.thenAccept(result);
+      awaited = awaited == null ? given : CompletableFuture.allOf(awaited, given);
+    }
   }
 
   private void run(Step[] steps, int first) {

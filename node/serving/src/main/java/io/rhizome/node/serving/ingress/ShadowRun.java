@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.ingress;
 
-import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.models.names.AnswerComparer;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.ModelNames.Target;
-import io.rhizome.node.models.names.TrialRequest;
-import io.rhizome.node.protocol.RawMessages;
-import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
 import io.rhizome.node.serving.dispatch.InboundRequest;
-import io.rhizome.node.serving.dispatch.reply.Reply;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>The second run keeps the request's tenant, origin and names, so the same routes bind it. It
  * has the lowest class, takes no permit, is charged no tokens, and never reaches the client.
  */
-final class ShadowRun implements Reply {
+final class ShadowRun implements ResponseListener.Unary {
   private static final Logger log = LoggerFactory.getLogger(ShadowRun.class);
 
   /** The client waits while its answer is copied, which takes about a millisecond at this size. */
@@ -37,11 +34,14 @@ final class ShadowRun implements Reply {
   private final Ingress.Dependencies parts;
   private final AnswerComparer comparer;
   private final InboundRequest inbound;
-  private final Reply client;
+  private final ResponseListener client;
   private final InFlightBytes.Hold hold;
 
   private ShadowRun(
-      Ingress.Dependencies parts, AnswerComparer comparer, InboundRequest inbound, Reply client) {
+      Ingress.Dependencies parts,
+      AnswerComparer comparer,
+      InboundRequest inbound,
+      ResponseListener client) {
     this.parts = parts;
     this.comparer = comparer;
     this.inbound = inbound;
@@ -50,62 +50,51 @@ final class ShadowRun implements Reply {
   }
 
   /** Returns {@code client} itself unless the request's trial compares answers. */
-  static Reply around(
-      Reply client, Ingress.Dependencies parts, TrialRequest trial, InboundRequest inbound) {
-    AnswerComparer comparer = trial.comparer();
+  static ResponseListener around(
+      ResponseListener client, Ingress.Dependencies parts, InboundRequest inbound) {
+    AnswerComparer comparer = inbound.trial().comparer();
     return comparer == null || !parts.serving().mayRepeat(inbound.request())
         ? client
         : new ShadowRun(parts, comparer, inbound, client);
   }
 
   @Override
-  public void answer(InputStream response, RequestTiming timing) {
-    if (!select(response)) {
-      client.answer(response, timing);
+  public void onResponse(Response response) {
+    if (!select(response.size())) {
+      client.onResponse(response);
       return;
     }
     byte[] answer;
-    try (response) {
-      answer = RawMessages.bytes(response);
+    try {
+      answer = response.bytes();
     } catch (IOException e) {
       end();
-      client.fail(
-          new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+      client.onFailed(Response.unreadable(e));
       return;
     }
     try {
-      client.answer(RawMessages.stream(answer), timing);
+      client.onResponse(Response.of(answer, response.timing()));
     } finally {
       offload(() -> runOtherVersion(answer));
     }
   }
 
   @Override
-  public void fail(ServingError error) {
-    client.fail(error);
+  public void onFailed(ServingError error) {
+    client.onFailed(error);
   }
 
-  private boolean select(InputStream response) {
-    int bytes = sizeOf(response);
+  private boolean select(int bytes) {
     if (bytes > MAX_ANSWER_BYTES || !comparer.select()) {
       return false;
     }
-    AttachedFrame frame = inbound.frame();
+    AttachedFrame frame = inbound.forModel().frame();
     long frameBytes = frame == null ? 0 : frame.image().sizeBytes();
-    if (!reserve(frameBytes + bytes + inbound.message().length)) {
+    if (!reserve(frameBytes + bytes + inbound.forModel().message().size())) {
       end();
       return false;
     }
     return true;
-  }
-
-  private static int sizeOf(InputStream response) {
-    try {
-      return response.available();
-    } catch (IOException e) {
-      log.debug("an answer of unknown size is not compared", e);
-      return Integer.MAX_VALUE;
-    }
   }
 
   /** Reserves memory only in the first half of the budget, so that no client is refused for it. */
@@ -117,16 +106,16 @@ final class ShadowRun implements Reply {
   private void runOtherVersion(byte[] answer) {
     Request first = inbound.request();
     long other = comparer.otherThan(first.version());
+    byte[] renamed =
+        ModelNames.renamed(inbound.forModel().message().bytes(), new Target(first.model(), other));
     InboundRequest second =
         new InboundRequest(
-            ModelNames.renamed(inbound.message(), new Target(first.model(), other)),
+            new InboundRequest.ForModel(TensorMessage.of(renamed), inbound.forModel().frame()),
             first.withVersion(other).withPriority(Priority.BATCH),
             parts.runtime().nanos() + parts.defaultTimeoutNanos(),
             inbound.timers(),
-            null,
-            TrialRequest.NONE,
-            inbound.frame());
-    var unused = parts.serving().serveUncounted(second, new OtherReply(answer));
+            null);
+    var unused = parts.serving().serveUncounted(second, new OtherResponse(answer));
   }
 
   /** Runs a step off the thread that answers clients. */
@@ -143,23 +132,22 @@ final class ShadowRun implements Reply {
     comparer.release();
   }
 
-  private final class OtherReply implements Reply {
+  private final class OtherResponse implements ResponseListener.Unary {
     private final byte[] answer;
 
-    OtherReply(byte[] answer) {
+    OtherResponse(byte[] answer) {
       this.answer = answer;
     }
 
     @Override
-    public void answer(InputStream response, RequestTiming timing) {
+    public void onResponse(Response response) {
       byte[] other;
       try (response) {
-        int bytes = sizeOf(response);
-        if (bytes > MAX_ANSWER_BYTES || !reserve(bytes)) {
+        if (response.size() > MAX_ANSWER_BYTES || !reserve(response.size())) {
           end();
           return;
         }
-        other = RawMessages.bytes(response);
+        other = response.bytes();
       } catch (IOException e) {
         log.debug("cannot read the answer of a second run", e);
         end();
@@ -177,7 +165,7 @@ final class ShadowRun implements Reply {
 
     /** The trial counts errors only on the requests of clients. */
     @Override
-    public void fail(ServingError error) {
+    public void onFailed(ServingError error) {
       end();
     }
   }

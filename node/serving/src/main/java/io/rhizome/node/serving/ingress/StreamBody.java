@@ -5,12 +5,13 @@ import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.engine.EngineRequest;
 
-/** A request in an engine's own protocol, whose answer comes back as a stream of bytes. */
+/**
+ * A request in an engine's own protocol. A model in a node answers it whole, and an engine with a
+ * stream.
+ */
 public interface StreamBody extends IngressBody {
-  /**
-   * Returns whether the request is for a language model. Such a request costs tokens and has no
-   * default deadline.
-   */
+  /** Such a request also has no default deadline. */
+  @Override
   default boolean usesTokens() {
     return true;
   }

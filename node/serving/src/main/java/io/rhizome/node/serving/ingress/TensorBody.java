@@ -8,6 +8,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -23,26 +24,30 @@ public interface TensorBody extends IngressBody {
     return false;
   }
 
-  /** Returns the body to encode for a model with these parameters. */
+  /** Returns the body to read for a model with these parameters. */
   default TensorBody withParameters(Map<String, String> parameters) {
     return this;
   }
 
   /**
-   * Parses the body, and returns the encoded message for the resolved model.
+   * Parses the body, and returns the message for the resolved model.
    *
    * @param model empty unless {@link #needsMetadata}
    */
-  byte[] encode(Target target, ModelMetadataResponse model)
+  TensorMessage read(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException;
 
-  /** Returns the frame that is the content of the encoded message's only input, if there is one. */
+  /** Returns the frame that is the content of the message's only input, if there is one. */
   default @Nullable AttachedFrame frame() {
     return null;
   }
 
-  /** Encodes a parsed request for the resolved model, within the size limit and memory budget. */
-  static byte[] encode(
+  /**
+   * Addresses a parsed request to the resolved model, within the size limit and memory budget.
+   *
+   * @param hold has the memory that the request's tensors lie in
+   */
+  static TensorMessage forTarget(
       ModelInferRequest.Builder request, Target target, int maxBytes, InFlightBytes.Hold hold)
       throws RefusedException {
     ModelInferRequest named =
@@ -54,7 +59,9 @@ public interface TensorBody extends IngressBody {
       throw RefusedException.tooLarge(
           "the request has more than %d bytes (request.maxBytes)".formatted(maxBytes));
     }
+    long keptBytes = hold.bytes();
+    // A request that is forwarded exists twice for a moment.
     RefusedException.reserveOrThrow(hold, named.getSerializedSize());
-    return named.toByteArray();
+    return TensorMessage.of(named, keptBytes);
   }
 }

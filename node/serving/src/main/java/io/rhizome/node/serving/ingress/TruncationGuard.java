@@ -2,24 +2,20 @@
 package io.rhizome.node.serving.ingress;
 
 import com.google.protobuf.ByteString;
-import io.grpc.MethodDescriptor.Marshaller;
-import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.base.error.ApiErrors;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.dispatch.InboundRequest;
-import io.rhizome.node.serving.dispatch.reply.Reply;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -30,69 +26,63 @@ import java.util.concurrent.CompletableFuture;
  * permits that. Only a holder can count tokens, so it cuts and marks. The entry node judges the
  * mark, because it sees the whole request, and holders of release 0.6 cut without asking.
  */
-final class TruncationGuard implements Reply {
+final class TruncationGuard implements ResponseListener.Unary {
   private static final ByteString TEXT = ByteString.copyFromUtf8("text");
-  private static final Marshaller<ModelInferResponse> RESPONSES =
-      ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
 
   private final Ingress.Dependencies parts;
   private final InboundRequest inbound;
-  private final Reply client;
+  private final ResponseListener client;
 
-  private TruncationGuard(Ingress.Dependencies parts, InboundRequest inbound, Reply client) {
+  private TruncationGuard(
+      Ingress.Dependencies parts, InboundRequest inbound, ResponseListener client) {
     this.parts = parts;
     this.inbound = inbound;
     this.client = client;
   }
 
   /** Returns {@code client} itself unless the request has texts. */
-  static Reply around(Reply client, Ingress.Dependencies parts, InboundRequest inbound) {
-    return RequestHead.hasInput(inbound.message(), TEXT)
+  static ResponseListener around(
+      ResponseListener client, Ingress.Dependencies parts, InboundRequest inbound) {
+    return inbound.forModel().message().hasInput(TEXT)
         ? new TruncationGuard(parts, inbound, client)
         : client;
   }
 
   @Override
-  public void answer(InputStream stream, RequestTiming timing) {
-    if (Truncation.isUnmarked(stream)) {
-      client.answer(stream, timing);
+  public void onResponse(Response whole) {
+    if (Truncation.isUnmarked(whole.body())) {
+      client.onResponse(whole);
       return;
     }
-    ModelInferResponse response;
-    try (stream) {
-      // The answer of this node's own executor is not encoded yet, so nothing is copied.
-      response = RESPONSES.parse(stream);
-    } catch (IOException | StatusRuntimeException e) {
-      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
-      return;
-    }
-    SortedSet<Integer> cut = Truncation.of(response);
-    if (cut.isEmpty()) {
-      client.answer(RESPONSES.stream(response), timing);
-      return;
-    }
-    Optional<Boolean> asked;
     try {
-      asked = Truncation.permissionOf(RawMessages.inferRequest(inbound.message()));
+      ModelInferResponse response = whole.tensors();
+      SortedSet<Integer> cut = Truncation.of(response);
+      if (cut.isEmpty()) {
+        client.onResponse(Response.of(response, whole.timing()));
+      } else {
+        judge(response, cut, whole.timing());
+      }
     } catch (IOException e) {
-      fail(ApiErrors.of(e));
-      return;
+      onFailed(Response.unreadable(e));
+    } catch (MalformedException e) {
+      onFailed(ApiErrors.of(e));
     }
+  }
+
+  private void judge(ModelInferResponse response, SortedSet<Integer> cut, RequestTiming timing)
+      throws MalformedException {
+    Optional<Boolean> asked = Truncation.permissionOf(inbound.forModel().message().parse());
     var unused =
         findPermission(asked, response)
             .whenComplete(
                 (permitted, failure) -> {
                   if (failure != null) {
-                    fail(ApiErrors.of(failure));
+                    onFailed(ApiErrors.of(failure));
                   } else if (permitted) {
-                    parts.serving().counters().addTruncated(inbound.request().model(), cut.size());
-                    client.answer(RESPONSES.stream(response), timing);
+                    inbound.stats().setTruncatedTexts(cut.size());
+                    client.onResponse(Response.of(response, timing));
                   } else {
-                    parts
-                        .serving()
-                        .counters()
-                        .reportFailure(inbound.request().model(), ErrorCode.INVALID);
-                    fail(refusal(cut, Truncation.tokenLimit(response), asked.isPresent()));
+                    onFailed(refusal(cut, Truncation.tokenLimit(response), asked.isPresent()));
                   }
                 });
   }
@@ -137,7 +127,7 @@ final class TruncationGuard implements Reply {
   }
 
   @Override
-  public void fail(ServingError error) {
-    client.fail(error);
+  public void onFailed(ServingError error) {
+    client.onFailed(error);
   }
 }

@@ -21,7 +21,8 @@ import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.GrpcReply;
+import io.rhizome.node.serving.response.GrpcResponse;
+import io.rhizome.node.serving.response.Response;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,8 +69,8 @@ class CallMemoryTest {
     RawUnary echo =
         new RawUnary(
             (message, headers, call) -> {
-              new GrpcReply(call, (error, timing) -> new Metadata())
-                  .answer(RawMessages.stream(message), RequestTiming.ZERO);
+              new GrpcResponse(call, (error, timing) -> new Metadata())
+                  .onResponse(Response.of(message, RequestTiming.ZERO));
               return () -> {};
             });
     NettyServerBuilder builder =

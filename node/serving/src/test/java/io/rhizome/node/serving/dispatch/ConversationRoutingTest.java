@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.serving.engine.EngineListener;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.Prompt;
@@ -93,7 +93,7 @@ class ConversationRoutingTest {
 
   private void serveHere(String answer) {
     mesh.stream(List.of(B), Long.MAX_VALUE, PROMPT).call.request(1);
-    EngineListener engine = mesh.engines.calls.get(mesh.engines.calls.size() - 1).reply;
+    ResponseListener engine = mesh.engines.calls.get(mesh.engines.calls.size() - 1).reply;
     engine.onHead(200, Map.of());
     engine.onChunk(answer.getBytes(UTF_8));
     engine.onCompleted();

@@ -3,10 +3,10 @@ package io.rhizome.node.serving.dispatch;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +22,9 @@ final class FakeEngines implements AttachedEngines {
     final String model;
     final EngineRequest request;
     final Requester requester;
-    final EngineListener reply;
+    final ResponseListener reply;
 
-    private Call(String model, EngineRequest request, Requester requester, EngineListener reply) {
+    private Call(String model, EngineRequest request, Requester requester, ResponseListener reply) {
       this.model = model;
       this.request = request;
       this.requester = requester;
@@ -49,7 +49,7 @@ final class FakeEngines implements AttachedEngines {
 
   @Override
   public StreamHandle call(
-      String model, EngineRequest request, Requester requester, EngineListener reply) {
+      String model, EngineRequest request, Requester requester, ResponseListener reply) {
     Call call = new Call(model, request, requester, reply);
     calls.add(call);
     return call;

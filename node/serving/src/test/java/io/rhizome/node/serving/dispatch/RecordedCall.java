@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.dispatch;
 
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 
 /** Records what a client asks of its stream. */
 abstract class RecordedCall implements StreamHandle {

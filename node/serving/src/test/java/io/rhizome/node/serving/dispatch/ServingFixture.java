@@ -33,11 +33,12 @@ import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.dispatch.view.ClusterViewBuilder;
+import io.rhizome.node.serving.engine.Continuation;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.AdmissionConfig;
@@ -297,7 +298,9 @@ final class ServingFixture {
     long deadline = timers.now() + Duration.ofSeconds(30).toNanos();
     client.running =
         serving.serveUncounted(
-            new InboundRequest(MESSAGE, request, deadline, timers, null), client);
+            new InboundRequest(
+                new InboundRequest.ForModel(MESSAGE), request, deadline, timers, null),
+            client);
     return client;
   }
 
@@ -305,7 +308,12 @@ final class ServingFixture {
     Client client = new Client();
     client.running =
         serving.serve(
-            new InboundRequest(message, request, timers.now() + budget.toNanos(), timers, caller),
+            new InboundRequest(
+                new InboundRequest.ForModel(message),
+                request,
+                timers.now() + budget.toNanos(),
+                timers,
+                caller),
             client);
     return client;
   }
@@ -326,9 +334,13 @@ final class ServingFixture {
             .withClient(new Request.Client("acme", "eu", ""));
     StreamClient client = new StreamClient();
     client.call =
-        serving.stream(
-            new InboundStream(CHAT, request, deadlineNanos, timers, caller, prompt),
-            continuation,
+        serving.serve(
+            new InboundRequest(
+                new InboundRequest.ForEngine(CHAT, prompt, continuation),
+                request,
+                deadlineNanos,
+                timers,
+                caller),
             client);
     return client;
   }
@@ -424,7 +436,7 @@ final class ServingFixture {
     }
   }
 
-  static final class Client implements Reply {
+  static final class Client implements ResponseListener.Unary {
     private Executor.@Nullable Cancellable running;
     private @Nullable InputStream response;
     private @Nullable ServingError error;
@@ -432,14 +444,14 @@ final class ServingFixture {
     RequestTiming timing = RequestTiming.ZERO;
 
     @Override
-    public void answer(InputStream answer, RequestTiming timing) {
-      response = answer;
-      this.timing = timing;
+    public void onResponse(Response answer) {
+      response = answer.body();
+      timing = answer.timing();
       ends++;
     }
 
     @Override
-    public void fail(ServingError failure) {
+    public void onFailed(ServingError failure) {
       error = failure;
       ends++;
     }

@@ -13,8 +13,8 @@ import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,13 +53,15 @@ class SharedEmbeddingsTest {
     mesh.serving.tick();
   }
 
-  private InboundStream inbound(Request request) {
-    return new InboundStream(whole, request, Long.MAX_VALUE, mesh.timers, null);
+  private InboundRequest inbound(Request request) {
+    return new InboundRequest(
+        new InboundRequest.ForEngine(whole), request, Long.MAX_VALUE, mesh.timers, null);
   }
 
   /** Sends the request, and answers each attempt with the headers that it is given. */
   private void run(Function<NodeId, Map<String, String>> headers) throws IOException {
-    mesh.serving.stream(inbound(Request.entering("digits", 0, whole.body().length)), client)
+    mesh.serving
+        .serve(inbound(Request.entering("digits", 0, whole.body().length)), client)
         .request(100);
     for (int i = 0; !client.told.contains("completed"); i++) {
       mesh.passTime(Duration.ofMillis(200));
@@ -73,7 +75,8 @@ class SharedEmbeddingsTest {
   }
 
   private Map<String, String> signed(NodeId node, String weights) {
-    return Map.of(StreamReply.SERVED_BY, mesh.view.nameOf(node), StreamReply.WEIGHTS, weights);
+    return Map.of(
+        ResponseListener.SERVED_BY, mesh.view.nameOf(node), ResponseListener.WEIGHTS, weights);
   }
 
   @Test
@@ -89,8 +92,8 @@ class SharedEmbeddingsTest {
   void joinsThePartsOfHoldersWithEqualWeights() throws IOException {
     run(node -> signed(node, WEIGHTS.toString()));
 
-    assertThat(client.headers).containsEntry(StreamReply.WEIGHTS, WEIGHTS.toString());
-    assertThat(client.headers.getOrDefault(StreamReply.SERVED_BY, "").split(",", -1))
+    assertThat(client.headers).containsEntry(ResponseListener.WEIGHTS, WEIGHTS.toString());
+    assertThat(client.headers.getOrDefault(ResponseListener.SERVED_BY, "").split(",", -1))
         .containsExactlyInAnyOrder("a", "b");
   }
 
@@ -103,8 +106,10 @@ class SharedEmbeddingsTest {
 
   @Test
   void dropsAPartThatAnotherNodeAnswered() throws IOException {
-    run(node -> node.equals(A) ? signed(A, "same") : Map.of(StreamReply.SERVED_BY, "stranger"));
+    run(
+        node ->
+            node.equals(A) ? signed(A, "same") : Map.of(ResponseListener.SERVED_BY, "stranger"));
 
-    assertThat(client.headers).containsEntry(StreamReply.SERVED_BY, "a");
+    assertThat(client.headers).containsEntry(ResponseListener.SERVED_BY, "a");
   }
 }

@@ -23,7 +23,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.dispatch.share.EmbeddingRows;
 import io.rhizome.node.serving.dispatch.share.Rows;
-import io.rhizome.node.serving.dispatch.share.RowsAnswer;
+import io.rhizome.node.serving.dispatch.share.RowsResponse;
 import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.scheduler.Place;
@@ -299,7 +299,7 @@ class SharingTest {
     Rows rows =
         EmbeddingRows.read(new EngineRequest("POST", "/v1/embeddings", Map.of(), body))
             .orElseThrow();
-    SortedMap<SharePlan.Part, RowsAnswer> answers =
+    SortedMap<SharePlan.Part, RowsResponse> answers =
         new TreeMap<>(Comparator.comparingInt(SharePlan.Part::from));
     for (int row = 0; row < 3; row++) {
       JsonNode part = JSON.readTree(rows.part(row, row + 1));
@@ -311,7 +311,7 @@ class SharingTest {
               .replace('\'', '"');
       answers.put(
           new SharePlan.Part(A, row, row + 1),
-          new RowsAnswer(answer.getBytes(StandardCharsets.UTF_8), Map.of(), RequestTiming.ZERO));
+          new RowsResponse(answer.getBytes(StandardCharsets.UTF_8), Map.of(), RequestTiming.ZERO));
     }
 
     assertThat(

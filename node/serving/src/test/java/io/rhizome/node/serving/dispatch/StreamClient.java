@@ -2,8 +2,8 @@
 package io.rhizome.node.serving.dispatch;
 
 import io.rhizome.node.base.error.ServingError;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A client that records the callbacks of its stream. */
-final class StreamClient implements StreamReply {
+final class StreamClient implements ResponseListener {
   /** The calls that came, in order: the status, pieces of text, and the end. */
   final List<String> told = new ArrayList<>();
 
@@ -36,7 +36,7 @@ final class StreamClient implements StreamReply {
   }
 
   @Override
-  public void fail(ServingError failure) {
+  public void onFailed(ServingError failure) {
     error = failure;
     told.add("failed");
   }

@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.policy.routing.RouteLimits;
-import io.rhizome.node.serving.api.continuation.KeptAnswer;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
+import io.rhizome.node.serving.api.continuation.KeptResponse;
+import io.rhizome.node.serving.engine.Continuation;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class StreamRecoveryTest {
   private static final Map<String, String> HEAD =
-      Map.of("content-type", "text/event-stream", StreamReply.WEIGHTS, "w");
+      Map.of("content-type", "text/event-stream", ResponseListener.WEIGHTS, "w");
   private static final String DONE = "data: [DONE]\n\n";
 
   private final ServingFixture mesh = new ServingFixture();
@@ -28,7 +28,7 @@ class StreamRecoveryTest {
     mesh.attaches(ServingFixture.B);
     byte[] body = "{\"model\":\"digits\",\"messages\":[]}".getBytes(UTF_8);
     mesh.continuation =
-        KeptAnswer.of(
+        KeptResponse.of(
             new EngineRequest("POST", "/v1/chat/completions", Map.of(), body),
             mesh.serving.keptBytes());
     client = mesh.stream();
@@ -50,7 +50,7 @@ class StreamRecoveryTest {
     last().result.onChunk(token(text).getBytes(UTF_8));
   }
 
-  private void fail(ErrorCode code) {
+  private void onFailed(ErrorCode code) {
     last().result.onFailure(new ServingError(code, "no"), null);
   }
 
@@ -81,7 +81,7 @@ class StreamRecoveryTest {
   void asksTheFailedHolderLastAndThenGivesTheFirstError() {
     last().result.onCompleted(null);
     for (int i = 0; i < 3; i++) {
-      fail(ErrorCode.UNSUITABLE);
+      onFailed(ErrorCode.UNSUITABLE);
     }
 
     assertThat(mesh.streamed.subList(2, 4))
@@ -95,17 +95,17 @@ class StreamRecoveryTest {
   @Test
   void givesUpOnARequestThatCrashesEveryEngine() {
     for (int i = 0; i < RouteLimits.MAX_CONTINUATIONS; i++) {
-      fail(ErrorCode.MAY_HAVE_RUN);
+      onFailed(ErrorCode.MAY_HAVE_RUN);
       answer(" more");
     }
-    fail(ErrorCode.MAY_HAVE_RUN);
+    onFailed(ErrorCode.MAY_HAVE_RUN);
 
     assertThat(client.error().message()).contains("too often");
   }
 
   @Test
   void cancelsTheContinuationOfAClientThatLeaves() {
-    fail(ErrorCode.MAY_HAVE_RUN);
+    onFailed(ErrorCode.MAY_HAVE_RUN);
     client.call.cancel();
 
     assertThat(last().cancelled).isTrue();

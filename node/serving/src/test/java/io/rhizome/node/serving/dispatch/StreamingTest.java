@@ -16,7 +16,6 @@ import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.serving.dispatch.stats.ModelCounters;
-import io.rhizome.node.serving.engine.EngineFailure;
 import io.rhizome.node.serving.engine.Requester;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
@@ -53,16 +52,16 @@ class StreamingTest {
     assertThat(engine.requested).isEqualTo(3);
 
     engine.reply.onHead(200, Map.of("content-type", "text/event-stream"));
-    engine.reply.onChunk(text("a"));
-    engine.reply.onChunk(text("b"));
-    assertThat(client.told).containsExactly("200", "a", "b");
+    engine.reply.onChunk(text("a\n\n"));
+    engine.reply.onChunk(text("b\n\n"));
+    assertThat(client.told).containsExactly("200", "a\n\n", "b\n\n");
     assertThat(client.headers)
         .containsEntry("content-type", "text/event-stream")
         .containsEntry("rhizome-served-by", "self")
         .containsEntry("rhizome-path", "self");
     engine.reply.onCompleted();
 
-    assertThat(client.told).containsExactly("200", "a", "b", "completed");
+    assertThat(client.told).containsExactly("200", "a\n\n", "b\n\n", "completed");
     assertThat(mesh.serving.counters().served()).isEqualTo(1);
     assertThat(mesh.pendingTimers()).isZero();
     assertThat(mesh.serving.inFlightBytes().held()).isZero();
@@ -100,7 +99,7 @@ class StreamingTest {
     client.call.cancel();
 
     assertThat(engine.cancelled).isTrue();
-    engine.reply.onFailed(new EngineFailure(EngineFailure.Kind.CANCELLED, "closed", 0));
+    engine.reply.onFailed(new ServingError(ErrorCode.CANCELLED, "closed"));
     assertThat(client.told).containsExactly("200", "failed");
     assertThat(client.error().code()).isEqualTo(ErrorCode.CANCELLED);
   }
@@ -169,7 +168,7 @@ class StreamingTest {
     long startNanos = mesh.now();
     StreamClient client = streamWithUnansweredProbes(mesh);
     mesh.passTime(Duration.ofMillis(3));
-    mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.OVERLOADED));
+    mesh.engines.calls.get(0).reply.onFailed(failure(ErrorCode.OVERLOADED));
     long waitedNanos = mesh.now() - startNanos;
     mesh.passTime(Duration.ofMillis(9));
     mesh.streamed.get(0).result.onHead(200, RequestTiming.ofModel(7_000_000).addTo(Map.of()));
@@ -184,7 +183,7 @@ class StreamingTest {
     mesh.holds(B, Status.ALIVE, 1);
     StreamClient client = streamWithUnansweredProbes(mesh);
     client.call.request(5);
-    mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.OVERLOADED));
+    mesh.engines.calls.get(0).reply.onFailed(failure(ErrorCode.OVERLOADED));
     mesh.streamed.get(0).result.onBroken("connection reset", true);
 
     ServingFixture.Streamed last = mesh.streamed.get(1);
@@ -203,13 +202,13 @@ class StreamingTest {
     ServingError denialReason =
         new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
     StreamClient client = streamWithUnansweredProbes(mesh);
-    mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));
+    mesh.engines.calls.get(0).reply.onFailed(failure(ErrorCode.UNSUITABLE));
     mesh.streamed.get(0).result.onFailure(denialReason, report(Outcome.REFUSED));
 
     assertThat(client.error()).isEqualTo(denialReason);
 
     StreamClient other = streamWithUnansweredProbes(mesh);
-    mesh.engines.calls.get(1).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));
+    mesh.engines.calls.get(1).reply.onFailed(failure(ErrorCode.UNSUITABLE));
     mesh.streamed.get(1).result.onBroken("connection reset", false);
 
     assertThat(other.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
@@ -226,7 +225,7 @@ class StreamingTest {
           .calls
           .get(round)
           .reply
-          .onFailed(EngineFailure.declined("e", "m", "").with(tooLong));
+          .onFailed(ServingError.engineDeclined("e", "m", "").with(tooLong));
     }
 
     assertThat(client.error().response()).isSameAs(tooLong);
@@ -235,7 +234,7 @@ class StreamingTest {
   @Test
   void insistsIfAllNodesDeclineAndThenPassesOnTheEnginesError() {
     mesh.holds(A, Status.ALIVE, 1);
-    EngineFailure declined = EngineFailure.declined("e", "m", "too long");
+    ServingError declined = ServingError.engineDeclined("e", "m", "too long");
     ErrorResponse tooLong = new ErrorResponse(400, Map.of(), text("too long"));
     ErrorResponse noPath = new ErrorResponse(404, Map.of(), text("no such path"));
     StreamClient client = streamWithUnansweredProbes(mesh);
@@ -252,7 +251,7 @@ class StreamingTest {
         .calls
         .get(1)
         .reply
-        .onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, "e", 0, tooLong));
+        .onFailed(new ServingError(ErrorCode.UNSUITABLE, "e", 0, tooLong));
     mesh.streamed
         .get(1)
         .result
@@ -271,7 +270,7 @@ class StreamingTest {
     engine.reply.onHead(200, Map.of());
     engine.reply.onChunk(text("x"));
 
-    engine.reply.onFailed(failure(EngineFailure.Kind.BROKEN));
+    engine.reply.onFailed(failure(ErrorCode.MAY_HAVE_RUN));
 
     assertThat(client.told).containsExactly("200", "x", "failed");
     assertThat(client.error().code()).isEqualTo(ErrorCode.MAY_HAVE_RUN);
@@ -339,7 +338,7 @@ class StreamingTest {
     mesh.engines.calls.get(0).reply.onHead(400, Map.of());
     mesh.engines.calls.get(0).reply.onCompleted();
     mesh.stream();
-    mesh.engines.calls.get(1).reply.onFailed(failure(EngineFailure.Kind.BROKEN));
+    mesh.engines.calls.get(1).reply.onFailed(failure(ErrorCode.MAY_HAVE_RUN));
 
     ModelCounters counters = mesh.serving.counters().model("digits", 1);
     assertThat(counters.succeeded()).isZero();
@@ -362,8 +361,8 @@ class StreamingTest {
     return client;
   }
 
-  private static EngineFailure failure(EngineFailure.Kind kind) {
-    return new EngineFailure(kind, "engine e", 0);
+  private static ServingError failure(ErrorCode kind) {
+    return new ServingError(kind, "engine e");
   }
 
   private static HopReport report(Outcome outcome) {

@@ -25,9 +25,9 @@ import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.policy.routing.RouteLimits;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.api.continuation.KeptAnswer;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
+import io.rhizome.node.serving.api.continuation.KeptResponse;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.EventSplitter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ import org.reactivestreams.Subscription;
 
 /**
  * Passes a local client's request to an entry, and the answer back at that client's pace. A stream
- * of text passes through a {@link KeptAnswer}, as at a node, so that the next entry can continue
+ * of text passes through a {@link KeptResponse}, as at a node, so that the next entry can continue
  * it. The lock of this object guards that.
  */
 final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
@@ -83,7 +83,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   private final HttpResponseWriter answer = HttpResponse.streaming();
 
   /** Null unless the request is a chat or a completion whose body is at hand. */
-  private final @Nullable KeptAnswer kept;
+  private final @Nullable KeptResponse kept;
 
   /** The request for the rest of the answer, once an entry was lost during it. */
   private volatile @Nullable EngineRequest rest;
@@ -108,7 +108,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     this.kept =
         body == null || request.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
             ? null
-            : KeptAnswer.of(new EngineRequest("POST", ctx.path(), Map.of(), body), keptBytes);
+            : KeptResponse.of(new EngineRequest("POST", ctx.path(), Map.of(), body), keptBytes);
   }
 
   static boolean isUpload(ServiceRequestContext ctx) {
@@ -159,7 +159,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     RequestHeadersBuilder headers = request.headers().toBuilder();
     DROPPED.forEach(headers::remove);
     if (kept != null) {
-      headers.set(KeptAnswer.WANTS_NOTE, "true");
+      headers.set(KeptResponse.WANTS_NOTE, "true");
     }
     EngineRequest continued = rest;
     if (continued != null) {
@@ -236,7 +236,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   }
 
   /** Ends an answer with what was held back. It is whole if its own end has come. */
-  private synchronized void endKept(KeptAnswer text, @Nullable String whyBroken) {
+  private synchronized void endKept(KeptResponse text, @Nullable String whyBroken) {
     answering = null;
     if (whyBroken != null && !text.hasOwnEnd()) {
       answer.close(new IOException(whyBroken));
@@ -324,7 +324,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
           }
           response.complete(answer);
           pass(withOwnTime(headers).set(ENTRY, attempt.entry().toString()).build());
-        } else if (Continuation.isStream(headers.status().code(), named)) {
+        } else if (EventSplitter.isStream(headers.status().code(), named)) {
           answering = this;
           kept.resume();
           requestNext();

@@ -12,17 +12,16 @@ import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.protocol.RequestHead;
-import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.InferRequestReader;
 import io.rhizome.node.serving.api.json.OpenInferenceJson;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.ingress.Sender;
 import io.rhizome.node.serving.ports.rest.ScriptedEngines.Call;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +50,7 @@ class BridgedRequestsTest {
 
   @AutoClose private final RestFixture node = new RestFixture();
 
-  private final class Client implements Reply {
+  private final class Client implements ResponseListener.Unary {
     final CompletableFuture<ModelInferResponse> last = new CompletableFuture<>();
     final CompletableFuture<ServingError> error = new CompletableFuture<>();
     final List<String> parts = new ArrayList<>();
@@ -83,16 +82,16 @@ class BridgedRequestsTest {
     }
 
     @Override
-    public void answer(InputStream response, RequestTiming timing) {
-      try (response) {
-        last.complete(ModelInferResponse.parseFrom(response));
+    public void onResponse(Response response) {
+      try {
+        last.complete(response.tensors());
       } catch (IOException e) {
         last.completeExceptionally(e);
       }
     }
 
     @Override
-    public void fail(ServingError failure) {
+    public void onFailed(ServingError failure) {
       error.complete(failure);
       last.completeExceptionally(new AssertionError(failure));
     }

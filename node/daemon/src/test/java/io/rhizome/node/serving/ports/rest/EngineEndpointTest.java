@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.policy.access.Role;
 import io.rhizome.node.serving.dispatch.stats.TokenCounters;
-import io.rhizome.node.serving.engine.EngineFailure;
 import io.rhizome.node.serving.engine.ResponseOrigin;
 import java.io.BufferedReader;
 import java.io.InputStream;
@@ -155,7 +156,7 @@ class EngineEndpointTest {
       var answer =
           node.begin(
               node.to(INFER).header("x-api-key", key).POST(BodyPublishers.ofString("{}")).build());
-      node.engines.next().reply.onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, "no", 0));
+      node.engines.next().reply.onFailed(new ServingError(ErrorCode.UNAVAILABLE, "no"));
       assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(503);
     }
   }
@@ -244,7 +245,7 @@ class EngineEndpointTest {
     ScriptedEngines.Call call = node.engines.next();
     call.begin(200, EVENTS);
     call.send(TOKEN + "data: {\"cho");
-    call.reply.onFailed(new EngineFailure(EngineFailure.Kind.BROKEN, "the engine died", 0));
+    call.reply.onFailed(new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine died"));
     assertThat(text(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)))
         .startsWith(TOKEN + "data: {\"error\":{\"message\":")
         .contains("the engine died")

@@ -17,7 +17,7 @@ import java.util.Set;
 public final class PlainRequest {
   private static final Set<String> HARMLESS =
       Set.of(
-          (AnswerProgress.MEMBER
+          (ResponseProgress.MEMBER
                   + " model prompt system images raw stream stream_options options keep_alive"
                   + " max_tokens max_completion_tokens n_predict stop stop_sequences"
                   + " temperature top_p top_k min_p typical_p seed logit_bias ignore_eos"

@@ -5,8 +5,10 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.serving.engine.JsonRequestBody;
+import io.rhizome.node.serving.response.EventSplitter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,7 +16,7 @@ import java.util.regex.Pattern;
 /** Undoes what {@code include_usage} changes in a stream, for a client that did not ask for it. */
 final class AddedUsage {
   private static final String USAGE = "\"usage\"";
-  static final WordSearch NAME = new WordSearch(USAGE);
+  private static final WordSearch NAME = new WordSearch(USAGE);
   private static final String DATA = "data:";
 
   /** Ollama adds this to each event of a completion. */
@@ -33,6 +35,23 @@ final class AddedUsage {
       at = events.indexOf(USAGE, at + 1);
     }
     return at >= 0;
+  }
+
+  /** Returns server-sent events without the usage. The last one may lack its line ends. */
+  static byte[] remove(byte[] events) {
+    String text = NAME.isIn(events) ? new String(events, StandardCharsets.ISO_8859_1) : "";
+    if (!mayBeIn(text)) {
+      return events;
+    }
+    List<String> split = new ArrayList<>();
+    int start = 0;
+    for (int end = text.indexOf('\n') + 1; end > 0; end = text.indexOf('\n', end) + 1) {
+      if (EventSplitter.isEnd(events, end, false)) {
+        split.add(text.substring(start, end));
+        start = end;
+      }
+    }
+    return (remove(split) + text.substring(start)).getBytes(StandardCharsets.ISO_8859_1);
   }
 
   /** Joins whole server-sent events, without the usage. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.serving.engine.JsonRequestBody;
+import io.rhizome.node.serving.response.EventSplitter;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,7 @@ public final class CompletionReader {
   /** An error becomes a gRPC status, which must fit the client's limit of 8 KiB for trailers. */
   private static final int MAX_ERROR_CHARACTERS = 800;
 
-  private final EventSplitter events = new EventSplitter(false, false);
+  private final EventSplitter events = new EventSplitter(false);
   private boolean complete;
 
   /**

@@ -11,7 +11,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.previous.PreviousAnswers;
+import io.rhizome.node.serving.previous.PreviousResponses;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -121,7 +121,12 @@ final class Embeddings implements TaskRequest {
   }
 
   @Override
-  public Answer answer(ModelInferResponse response) throws IOException, MalformedException {
+  public long tokens() {
+    return tokens;
+  }
+
+  @Override
+  public Body answer(ModelInferResponse response) throws IOException, MalformedException {
     if (response.getOutputsCount() != 1 || response.getRawOutputContentsCount() != 1) {
       throw new IOException("it has no vectors");
     }
@@ -138,12 +143,12 @@ final class Embeddings implements TaskRequest {
           "field 'dimensions' is %d, but the model's vectors have %d; ask for no more, or leave it out"
               .formatted(dimensions, size));
     }
-    PreviousAnswers.requireFinite(vectors, output.getShape(0));
+    PreviousResponses.requireFinite(vectors, output.getShape(0));
     return new Vectors(vectors, size, Truncation.of(response));
   }
 
   /** Writes one vector in each step. */
-  private final class Vectors extends JsonAnswer {
+  private final class Vectors extends JsonResponse {
     private final ByteString vectors;
     private final int size;
     private final SortedSet<Integer> truncated;

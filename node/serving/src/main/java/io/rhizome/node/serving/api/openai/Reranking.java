@@ -12,7 +12,7 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.previous.PreviousAnswers;
+import io.rhizome.node.serving.previous.PreviousResponses;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Reader;
@@ -138,12 +138,17 @@ final class Reranking implements TaskRequest {
   }
 
   @Override
-  public Answer answer(ModelInferResponse response) throws IOException {
+  public long tokens() {
+    return tokens;
+  }
+
+  @Override
+  public Body answer(ModelInferResponse response) throws IOException {
     if (response.getRawOutputContentsCount() != 1
         || response.getRawOutputContents(0).size() != count * Float.BYTES) {
       throw new IOException("it has no score for each document");
     }
-    PreviousAnswers.requireFinite(response.getRawOutputContents(0), count);
+    PreviousResponses.requireFinite(response.getRawOutputContents(0), count);
     return new Results(
         response
             .getRawOutputContents(0)
@@ -154,7 +159,7 @@ final class Reranking implements TaskRequest {
   }
 
   /** Writes the results, the best first. */
-  private final class Results extends JsonAnswer {
+  private final class Results extends JsonResponse {
     private final FloatBuffer scores;
     private final Set<Integer> truncated;
     private final Iterator<Integer> order;

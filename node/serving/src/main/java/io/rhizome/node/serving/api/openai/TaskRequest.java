@@ -13,7 +13,12 @@ public interface TaskRequest {
    * @throws IOException if the response is not that of the task
    * @throws MalformedException if the response shows that the request cannot be met
    */
-  Answer answer(ModelInferResponse response) throws IOException, MalformedException;
+  Body answer(ModelInferResponse response) throws IOException, MalformedException;
+
+  /** The estimated tokens of the input. */
+  default long tokens() {
+    return 0;
+  }
 
   /** The bytes of the request that stay in memory until the answer is written. */
   default long keptBytes() {
@@ -21,7 +26,7 @@ public interface TaskRequest {
   }
 
   /** Writes the body of an answer in pieces. One call at a time. */
-  interface Answer {
+  interface Body {
     default String contentType() {
       return "application/json";
     }

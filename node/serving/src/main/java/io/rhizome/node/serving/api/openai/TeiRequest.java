@@ -126,8 +126,8 @@ public final class TeiRequest {
    * Begins the answer. TEI's score is the sigmoid of a logit, whatever the model's own activation
    * is.
    */
-  public TeiAnswer newAnswer(String activation) {
-    return new TeiAnswer(
+  public TeiResponse newAnswer(String activation) {
+    return new TeiResponse(
         normalizes,
         score ->
             switch (activation) {

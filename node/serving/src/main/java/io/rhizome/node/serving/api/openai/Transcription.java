@@ -68,7 +68,7 @@ record Transcription(boolean plain) implements TaskRequest {
   }
 
   @Override
-  public Answer answer(ModelInferResponse response) throws IOException {
+  public Body answer(ModelInferResponse response) throws IOException {
     if (response.getRawOutputContentsCount() != 1
         || response.getRawOutputContents(0).size() < Integer.BYTES) {
       throw new IOException("it has no text");
@@ -77,7 +77,7 @@ record Transcription(boolean plain) implements TaskRequest {
     if (plain) {
       return new PlainText(text.concat(ByteString.copyFromUtf8("\n")));
     }
-    return new JsonAnswer() {
+    return new JsonResponse() {
       @Override
       boolean writeStep() throws IOException {
         json.writeStringField("text", text.toStringUtf8());
@@ -86,7 +86,14 @@ record Transcription(boolean plain) implements TaskRequest {
     };
   }
 
-  private record PlainText(ByteString text) implements Answer {
+  private static final class PlainText implements Body {
+    private final ByteString text;
+    private boolean written;
+
+    PlainText(ByteString text) {
+      this.text = text;
+    }
+
     @Override
     public String contentType() {
       return "text/plain; charset=utf-8";
@@ -94,12 +101,13 @@ record Transcription(boolean plain) implements TaskRequest {
 
     @Override
     public byte[] next() {
+      written = true;
       return text.toByteArray();
     }
 
     @Override
     public boolean isComplete() {
-      return true;
+      return written;
     }
   }
 }

@@ -31,12 +31,11 @@ import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.serving.dispatch.InboundRequest;
-import io.rhizome.node.serving.dispatch.InboundStream;
 import io.rhizome.node.serving.dispatch.Serving;
-import io.rhizome.node.serving.dispatch.reply.GrpcReply;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.GrpcResponse;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -162,16 +161,20 @@ public final class ForwardService {
     Request request = request(hop, message.length);
     InboundRequest inbound =
         new InboundRequest(
-            message, request, arrived + budget, loops.timers(), serving.caller(headers));
-    GrpcReply reply =
-        new GrpcReply(
+            new InboundRequest.ForModel(message),
+            request,
+            arrived + budget,
+            loops.timers(),
+            serving.caller(headers));
+    GrpcResponse listener =
+        new GrpcResponse(
             call,
             (error, timing) ->
                 trailers(serving.report(request, error, arrived).withTiming(timing), error));
     Cancellable running =
         hop.priority() == HopMetadata.UNCOUNTED
-            ? serving.serveUncounted(inbound, reply)
-            : serving.serve(inbound, reply);
+            ? serving.serveUncounted(inbound, listener)
+            : serving.serve(inbound, listener);
     return running::cancel;
   }
 
@@ -192,10 +195,14 @@ public final class ForwardService {
     long budget = TimeUnit.MICROSECONDS.toNanos(hop.budgetMicros());
     long deadline = budget > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : arrived + budget;
     Request request = request(hop, message.body().length);
-    return serving.stream(
-        new InboundStream(
-            message, request, deadline, loops.timers(), serving.caller(headers), prompt),
-        new GrpcStreamReply(
+    return serving.serve(
+        new InboundRequest(
+            new InboundRequest.ForEngine(message, prompt, null),
+            request,
+            deadline,
+            loops.timers(),
+            serving.caller(headers)),
+        new GrpcStreamResponse(
             call, error -> trailers(serving.report(request, error, arrived), error)));
   }
 

@@ -33,7 +33,7 @@ import io.rhizome.node.serving.dispatch.TraceContext;
 import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
 import java.io.IOException;

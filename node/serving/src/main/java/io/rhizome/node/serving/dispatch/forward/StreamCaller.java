@@ -12,7 +12,7 @@ import io.rhizome.mesh.v1.StreamResponse;
 import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.serving.dispatch.Forwarder.StreamResult;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 
 /**
  * The caller's side of a stream between two nodes. Thread-safe.

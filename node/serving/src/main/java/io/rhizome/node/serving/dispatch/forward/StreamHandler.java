@@ -10,7 +10,7 @@ import io.rhizome.mesh.v1.StreamResponse;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.prompts.Prompt;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
   /** Serves the requests. */
   @FunctionalInterface
   interface Body {
-    /** Begins to serve a request, and ends the call itself, with a {@link GrpcStreamReply}. */
+    /** Begins to serve a request, and ends the call itself, with a {@link GrpcStreamResponse}. */
     StreamHandle serve(
         EngineRequest request,
         Prompt prompt,

@@ -10,9 +10,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.share.SharePlan;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -116,14 +116,14 @@ public final class EmbeddingRows implements Rows {
   }
 
   @Override
-  public RowsAnswer join(SortedMap<SharePlan.Part, RowsAnswer> answers, RequestTiming timing)
+  public RowsResponse join(SortedMap<SharePlan.Part, RowsResponse> answers, RequestTiming timing)
       throws IOException {
     ByteArrayBuilder whole = new ByteArrayBuilder();
     ObjectNode others = JSON.createObjectNode();
     try (JsonGenerator out = JSON.createGenerator(whole)) {
       out.writeStartObject();
       out.writeArrayFieldStart(list);
-      for (Map.Entry<SharePlan.Part, RowsAnswer> answer : answers.entrySet()) {
+      for (Map.Entry<SharePlan.Part, RowsResponse> answer : answers.entrySet()) {
         copyPart(answer.getValue().body(), answer.getKey().from(), out, others);
         if (out.getOutputContext().getEntryCount() != answer.getKey().to()) {
           throw new IOException("the engine did not answer each text once");
@@ -137,11 +137,11 @@ public final class EmbeddingRows implements Rows {
     Map<String, String> headers = new HashMap<>(answers.values().iterator().next().headers());
     headers.keySet().removeAll(Set.of("content-length", RequestTiming.HEADER));
     headers.put(
-        StreamReply.SERVED_BY,
-        RowsAnswer.joinNames(
+        ResponseListener.SERVED_BY,
+        RowsResponse.joinNames(
             answers.values().stream()
-                .map(part -> part.headers().getOrDefault(StreamReply.SERVED_BY, ""))));
-    return new RowsAnswer(whole.toByteArray(), headers, timing);
+                .map(part -> part.headers().getOrDefault(ResponseListener.SERVED_BY, ""))));
+    return new RowsResponse(whole.toByteArray(), headers, timing);
   }
 
   private void copyPart(byte[] answer, int firstRow, JsonGenerator out, ObjectNode others)

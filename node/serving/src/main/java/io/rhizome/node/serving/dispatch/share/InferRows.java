@@ -146,7 +146,7 @@ public final class InferRows implements Rows {
   }
 
   @Override
-  public void check(RowsAnswer answer) throws IOException {
+  public void check(RowsResponse answer) throws IOException {
     ModelInferResponse part = RawMessages.inferResponse(answer.body());
     if (needsConfirmation && !part.containsParameters(INDEPENDENT)) {
       throw new IOException("the holder does not know that the model's rows are independent");
@@ -171,11 +171,11 @@ public final class InferRows implements Rows {
   }
 
   @Override
-  public RowsAnswer join(SortedMap<SharePlan.Part, RowsAnswer> answers, RequestTiming timing)
+  public RowsResponse join(SortedMap<SharePlan.Part, RowsResponse> answers, RequestTiming timing)
       throws IOException {
     List<ModelInferResponse> parts = new ArrayList<>();
     List<Integer> truncated = new ArrayList<>();
-    for (Map.Entry<SharePlan.Part, RowsAnswer> answer : answers.entrySet()) {
+    for (Map.Entry<SharePlan.Part, RowsResponse> answer : answers.entrySet()) {
       SharePlan.Part rows = answer.getKey();
       ModelInferResponse part = RawMessages.inferResponse(answer.getValue().body());
       parts.add(part);
@@ -203,12 +203,12 @@ public final class InferRows implements Rows {
     Truncation.mark(
         whole, truncated, parts.stream().mapToLong(Truncation::tokenLimit).max().orElse(0));
     String names =
-        RowsAnswer.joinNames(
+        RowsResponse.joinNames(
             parts.stream()
                 .map(part -> part.getParametersOrThrow(InferenceCodec.SERVED_BY).getStringParam()));
     whole.putParameters(
         InferenceCodec.SERVED_BY, InferParameter.newBuilder().setStringParam(names).build());
-    return new RowsAnswer(whole.build().toByteArray(), Map.of(), timing);
+    return new RowsResponse(whole.build().toByteArray(), Map.of(), timing);
   }
 
   private static List<ModelInferResponse.InferOutputTensor> outputsWith(

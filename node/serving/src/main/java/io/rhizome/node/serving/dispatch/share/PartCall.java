@@ -5,17 +5,15 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.DeferredCall;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Map;
 
 /** The call of a part. Collects its whole answer, of either protocol, in accounted memory. */
-public final class PartCall implements Reply, StreamReply {
+public final class PartCall implements ResponseListener {
   /** The memory for each byte of an answer: the part's, and the joined answer's. */
   private static final int COPIES = 2;
 
@@ -29,7 +27,7 @@ public final class PartCall implements Reply, StreamReply {
 
   /** Receives the outcome, on any thread. Only the first call for a part counts. */
   interface Listener {
-    void onAnswer(PartCall call, RowsAnswer answer);
+    void onAnswer(PartCall call, RowsResponse answer);
 
     void onFailure(PartCall call, ServingError error);
   }
@@ -46,13 +44,13 @@ public final class PartCall implements Reply, StreamReply {
   }
 
   @Override
-  public void answer(InputStream response, RequestTiming timing) {
+  public void onResponse(Response response) {
     try (response) {
-      if (reserve(response.available())) {
-        listener.onAnswer(this, new RowsAnswer(RawMessages.bytes(response), headers, timing));
+      if (reserve(response.size())) {
+        listener.onAnswer(this, new RowsResponse(response.bytes(), headers, response.timing()));
       }
     } catch (IOException e) {
-      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+      onFailed(Response.unreadable(e));
     }
   }
 
@@ -60,9 +58,9 @@ public final class PartCall implements Reply, StreamReply {
   public void onHead(int status, Map<String, String> engineHeaders) {
     headers = engineHeaders;
     if (status == 429 || status == 503) {
-      fail(new ServingError(ErrorCode.OVERLOADED, "the engine answered " + status));
+      onFailed(new ServingError(ErrorCode.OVERLOADED, "the engine answered " + status));
     } else if (status != 200) {
-      fail(
+      onFailed(
           new ServingError(
               status < 500 ? ErrorCode.INVALID : ErrorCode.UNAVAILABLE,
               "the engine answered " + status));
@@ -79,18 +77,19 @@ public final class PartCall implements Reply, StreamReply {
 
   @Override
   public void onCompleted() {
-    listener.onAnswer(this, new RowsAnswer(body.toByteArray(), headers, RequestTiming.in(headers)));
+    listener.onAnswer(
+        this, new RowsResponse(body.toByteArray(), headers, RequestTiming.in(headers)));
   }
 
   @Override
-  public void fail(ServingError error) {
+  public void onFailed(ServingError error) {
     listener.onFailure(this, error);
   }
 
   private boolean reserve(long bytes) {
     boolean fits = hold.grow(COPIES * bytes);
     if (!fits) {
-      fail(new ServingError(ErrorCode.TOO_LARGE, hold.refusal()));
+      onFailed(new ServingError(ErrorCode.TOO_LARGE, hold.refusal()));
     }
     return fits;
   }

@@ -18,12 +18,12 @@ public interface Rows {
   byte[] part(int from, int to);
 
   /** Throws if the answer to a part shows that the request must run whole. */
-  default void check(RowsAnswer answer) throws IOException {}
+  default void check(RowsResponse answer) throws IOException {}
 
   /**
    * Joins the answers of all parts, which are in the order of their rows. Throws if they do not
    * fit.
    */
-  RowsAnswer join(SortedMap<SharePlan.Part, RowsAnswer> answers, RequestTiming timing)
+  RowsResponse join(SortedMap<SharePlan.Part, RowsResponse> answers, RequestTiming timing)
       throws IOException;
 }

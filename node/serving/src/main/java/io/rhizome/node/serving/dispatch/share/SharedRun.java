@@ -8,7 +8,7 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.share.ShareHolders;
@@ -68,10 +68,10 @@ public final class SharedRun implements PartCall.Listener {
   private final ShareHolders holders;
   private final SharePlan plan;
   private final InFlightBytes.Hold hold;
-  private final CompletableFuture<RowsAnswer> result;
+  private final CompletableFuture<RowsResponse> result;
   private final SerialContext context;
   private final Map<PartCall, SharePlan.Part> running = new LinkedHashMap<>();
-  private final SortedMap<SharePlan.Part, RowsAnswer> answers =
+  private final SortedMap<SharePlan.Part, RowsResponse> answers =
       new TreeMap<>(Comparator.comparingInt(SharePlan.Part::from));
   private final long startedNanos;
   private long healthyNanos;
@@ -93,7 +93,7 @@ public final class SharedRun implements PartCall.Listener {
       Rows rows,
       ShareHolders holders,
       InFlightBytes.Hold hold,
-      CompletableFuture<RowsAnswer> result) {
+      CompletableFuture<RowsResponse> result) {
     this.port = port;
     this.rows = rows;
     this.holders = holders;
@@ -143,7 +143,7 @@ public final class SharedRun implements PartCall.Listener {
   }
 
   @Override
-  public void onAnswer(PartCall call, RowsAnswer answer) {
+  public void onAnswer(PartCall call, RowsResponse answer) {
     onEnd(call, part -> addAnswer(part, answer));
   }
 
@@ -167,7 +167,7 @@ public final class SharedRun implements PartCall.Listener {
         });
   }
 
-  private void addAnswer(SharePlan.Part part, RowsAnswer answer) {
+  private void addAnswer(SharePlan.Part part, RowsResponse answer) {
     try {
       rows.check(answer);
     } catch (IOException e) {
@@ -178,13 +178,13 @@ public final class SharedRun implements PartCall.Listener {
       addFailure(part, new ServingError(ErrorCode.UNSUITABLE, "its weights have changed"));
       return;
     }
-    String servedBy = answer.headers().get(StreamReply.SERVED_BY);
+    String servedBy = answer.headers().get(ResponseListener.SERVED_BY);
     if (servedBy != null && !servedBy.equals(port.nameOf(part.holder()))) {
       addFailure(part, new ServingError(ErrorCode.UNSUITABLE, servedBy + " answered in its place"));
       return;
     }
     // Gossip tells of new weights later than an answer does. Nodes of 0.6 name none.
-    String named = answer.headers().get(StreamReply.WEIGHTS);
+    String named = answer.headers().get(ResponseListener.WEIGHTS);
     if (named != null && weights != null && !named.equals(weights)) {
       giveUp("its parts were answered by different weights");
       return;

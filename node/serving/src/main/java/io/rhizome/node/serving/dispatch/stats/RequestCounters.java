@@ -3,8 +3,10 @@ package io.rhizome.node.serving.dispatch.stats;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.protocol.reports.OpenMinute;
-import io.rhizome.node.serving.dispatch.reply.Continuation;
+import io.rhizome.node.serving.engine.Continuation;
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import java.util.Locale;
@@ -78,11 +80,26 @@ public final class RequestCounters {
     failures.increment(code);
   }
 
-  /** Counts a failed request, and reports it by model if it entered the mesh here. */
-  public void addFailed(Request request, ErrorCode code) {
-    addFailed(code);
-    if (request.isEntering()) {
-      reportFailure(request.model(), code);
+  /** Counts a request that entered the mesh here, once it has ended or was refused. */
+  public void add(RequestStats request) {
+    if (request.isOfPipeline()) {
+      return;
+    }
+    ServingError error = request.error();
+    if (error == null) {
+      minute.addSuccess(request.model(), request.totalNanos());
+    } else {
+      reportFailure(request.model(), error.code());
+    }
+    if (request.truncatedTexts() > 0) {
+      addTruncated(request.model(), request.truncatedTexts());
+    }
+    if (request.isCharged()) {
+      tokens.add(request);
+      minute.addTokens(request.model(), request.inputTokens(), request.outputTokens());
+      if (request.chunks() > 0) {
+        minute.addFirstToken(request.model(), request.firstTokenNanos());
+      }
     }
   }
 
@@ -124,7 +141,7 @@ public final class RequestCounters {
   }
 
   /** Counts the texts of a client that were cut, with permission, for a model that exists. */
-  public void addTruncated(String model, int texts) {
+  private void addTruncated(String model, int texts) {
     boolean hasRoom = truncated.size() < MAX_MODELS || truncated.containsKey(model);
     truncated.computeIfAbsent(hasRoom ? model : OTHERS.model(), any -> new LongAdder()).add(texts);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.dispatch.stats;
 
+import io.rhizome.node.serving.response.RequestStats;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.SortedMap;
@@ -61,18 +62,15 @@ public final class TokenCounters {
     }
   }
 
-  /** Counts one answer. */
-  public void add(User user, long input, long output, long firstTokenNanos, long outputNanos) {
-    Use use = useOf(user);
-    use.input.add(input);
-    use.output.add(output);
-    use.outputNanos.add(outputNanos);
-    use.firstToken.add(firstTokenNanos);
-  }
-
-  /** Counts the prompt of a request that was abandoned before its answer began. */
-  public void addUnanswered(User user, long input) {
-    useOf(user).input.add(input);
+  /** Counts a request that is charged. It may have been abandoned before its response began. */
+  void add(RequestStats request) {
+    Use use = useOf(new User(request.model(), request.caller().tenant(), request.servedBy()));
+    use.input.add(request.inputTokens());
+    use.output.add(request.outputTokens());
+    if (request.chunks() > 0) {
+      use.outputNanos.add(request.outputNanos());
+      use.firstToken.add(request.firstTokenNanos());
+    }
   }
 
   private Use useOf(User user) {

@@ -3,7 +3,6 @@ package io.rhizome.node.serving.dispatch.tensors;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.ModelCost;
-import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.scheduler.Cost;
 import org.jspecify.annotations.Nullable;
 
@@ -25,17 +24,15 @@ public final class RequestCosts {
 
   private RequestCosts() {}
 
-  /** Returns the work of an encoded {@code ModelInferRequest}, at least 1. */
-  public static long workOf(byte[] message) {
-    long rows = RequestHead.countRows(message);
-    if (RequestHead.hasInput(message, TEXT)) {
+  /** Returns the work of a request for tensors, at least 1. */
+  public static long workOf(TensorMessage message) {
+    long rows = message.countRows();
+    if (message.hasInput(TEXT)) {
       // A question is asked of all of a text.
-      return workOfTexts(
-          RequestHead.hasInput(message, QUESTION) ? message.length : rows, message.length);
+      return workOfTexts(message.hasInput(QUESTION) ? message.size() : rows, message.size());
     }
-    boolean isLongSound =
-        message.length / BYTES_PER_SECOND > rows && RequestHead.hasInput(message, AUDIO);
-    return Cost.ROW_WORK * (isLongSound ? message.length / BYTES_PER_SECOND : rows);
+    boolean isLongSound = message.size() / BYTES_PER_SECOND > rows && message.hasInput(AUDIO);
+    return Cost.ROW_WORK * (isLongSound ? message.size() / BYTES_PER_SECOND : rows);
   }
 
   /** Returns the work of one row of an input, at least 1. */

@@ -50,13 +50,13 @@ import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.api.VersionSuffix;
 import io.rhizome.node.serving.api.VisibleModels;
 import io.rhizome.node.serving.dispatch.Serving;
-import io.rhizome.node.serving.dispatch.reply.GrpcReply;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters.ModelKey;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ingress.RequestHints;
 import io.rhizome.node.serving.ingress.ResponseParts;
 import io.rhizome.node.serving.ingress.Sender;
+import io.rhizome.node.serving.response.GrpcResponse;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.InputStream;
 import java.util.Collection;
 import java.util.Objects;
@@ -165,17 +165,18 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
 
   private Runnable infer(byte[] message, Metadata headers, ServerCall<byte[], InputStream> call) {
     boolean timed = "true".equals(headers.get(RequestTiming.WANTED));
-    Reply reply = new GrpcReply(call, (error, timing) -> trailers(error, timed ? timing : null));
-    return infer(message, headers, null, reply)::cancel;
+    ResponseListener listener =
+        new GrpcResponse(call, (error, timing) -> trailers(error, timed ? timing : null));
+    return infer(message, headers, null, listener)::cancel;
   }
 
   /** Begins to serve a request, in the context of its call. */
   private Cancellable infer(
-      byte[] message, Metadata headers, @Nullable ResponseParts parts, Reply reply) {
+      byte[] message, Metadata headers, @Nullable ResponseParts parts, ResponseListener listener) {
     // A rejection at the headers would reset the stream, and many resets end a connection.
     ServingError overloaded = ingress.shed(caller(), headers.get(CLASS));
     if (overloaded != null) {
-      reply.fail(overloaded);
+      listener.onFailed(overloaded);
       return () -> {};
     }
     Sender sender =
@@ -187,7 +188,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     Deadline deadline = Context.current().getDeadline();
     long timeoutNanos =
         deadline == null ? 0 : Math.max(1, deadline.timeRemaining(TimeUnit.NANOSECONDS));
-    return ingress.infer(sender, message, timeoutNanos, parts, reply);
+    return ingress.infer(sender, message, timeoutNanos, parts, listener);
   }
 
   private Metadata trailers(@Nullable ServingError error, @Nullable RequestTiming timing) {

@@ -14,15 +14,14 @@ import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
-import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.dispatch.tensors.InferMessage;
 import io.rhizome.node.serving.ingress.ResponseParts;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
@@ -42,7 +41,8 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
   /** Begins to serve one request, in the context of its call. */
   @FunctionalInterface
   interface Body {
-    Cancellable serve(byte[] message, Metadata headers, ResponseParts parts, Reply reply);
+    Cancellable serve(
+        byte[] message, Metadata headers, ResponseParts parts, ResponseListener listener);
   }
 
   private record Part(ModelInferResponse response, Runnable onSent) {}
@@ -65,7 +65,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     private final Metadata headers;
     private final Context caller = Context.current();
     private final InFlightBytes.Hold memory = CallMemory.hold();
-    private final Queue<Answer> answers = new ArrayDeque<>(WINDOW);
+    private final Queue<PendingResponse> answers = new ArrayDeque<>(WINDOW);
 
     /** Bounded, because a request reads from its engine only as its parts are sent. */
     private final Queue<Part> parts = new ArrayDeque<>();
@@ -88,7 +88,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
                 InferMessage.isLarge(message)
                     ? Arrays.copyOf(message, ParserThreads.SMALL_BYTES)
                     : message;
-            Answer answer = new Answer(this, RequestHead.idIn(start));
+            PendingResponse answer = new PendingResponse(this, RequestHead.idIn(start));
             answers.add(answer);
             caller.run(() -> answer.running = body.serve(message, headers, this::addPart, answer));
           });
@@ -170,33 +170,33 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
   }
 
   /** The answer to one request of a stream. */
-  private static final class Answer implements Reply {
+  private static final class PendingResponse implements ResponseListener.Unary {
     private final Stream stream;
     private final String id;
     private Cancellable running = () -> {};
     private byte @Nullable [] message;
 
-    Answer(Stream stream, String id) {
+    PendingResponse(Stream stream, String id) {
       this.id = id;
       this.stream = stream;
     }
 
     @Override
-    public void answer(InputStream response, RequestTiming timing) {
-      try (response) {
-        byte[] encoded = RawMessages.streamInferResponse(RawMessages.bytes(response));
+    public void onResponse(Response response) {
+      try {
+        byte[] encoded = RawMessages.streamInferResponse(response.bytes());
         if (stream.memory.grow(encoded.length)) {
           end(encoded);
         } else {
-          fail(ServingError.memoryFull(stream.memory));
+          onFailed(ServingError.memoryFull(stream.memory));
         }
       } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        onFailed(Response.unreadable(e));
       }
     }
 
     @Override
-    public void fail(ServingError error) {
+    public void onFailed(ServingError error) {
       byte[] encoded =
           ModelStreamInferResponse.newBuilder()
               .setInferResponse(ModelInferResponse.newBuilder().setId(id))

@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -71,7 +71,7 @@ final class EngineEndpoint implements HttpService {
                   .formatted(Excerpt.of(ctx.path())));
       return HttpResponse.of(HttpStatus.valueOf(unknown.status()), MediaType.JSON, unknown.body());
     }
-    LanguageModelCall answer = new LanguageModelCall(this, parts, ctx, http.headers());
+    LanguageModelCall answer = LanguageModelCall.of(this, parts, ctx, http.headers());
     boolean mayBeTei = path(ctx).equals(TeiRequest.EMBED) || path(ctx).equals(TeiRequest.RERANK);
     var unused =
         parts

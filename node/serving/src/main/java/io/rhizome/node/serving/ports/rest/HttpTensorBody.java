@@ -12,6 +12,7 @@ import io.rhizome.node.serving.api.json.InferBody;
 import io.rhizome.node.serving.api.json.InferRequestReader;
 import io.rhizome.node.serving.api.json.OutputForms;
 import io.rhizome.node.serving.api.json.SizeLimit;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.ingress.TensorBody;
 import io.rhizome.text.Excerpt;
 import java.nio.ByteBuffer;
@@ -97,7 +98,7 @@ final class HttpTensorBody implements TensorBody {
   }
 
   @Override
-  public byte[] encode(Target target, ModelMetadataResponse model)
+  public TensorMessage read(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException {
     InferBody read =
         switch (format) {
@@ -110,7 +111,7 @@ final class HttpTensorBody implements TensorBody {
         };
     outputForms = read.outputs();
     timeoutMicros = read.timeoutMicros();
-    return TensorBody.encode(read.request(), target, limit.bytes(), body.hold());
+    return TensorBody.forTarget(read.request(), target, limit.bytes(), body.hold());
   }
 
   @Override

@@ -11,8 +11,6 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.grpc.MethodDescriptor.Marshaller;
-import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.error.ServingError;
@@ -26,12 +24,12 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.InferResponseWriter;
 import io.rhizome.node.serving.api.json.OutputForms;
 import io.rhizome.node.serving.api.json.PredictionsWriter;
-import io.rhizome.node.serving.dispatch.reply.Reply;
-import io.rhizome.node.serving.engine.DeferredCall;
 import io.rhizome.node.serving.ingress.IngressBody;
 import io.rhizome.node.serving.ingress.TensorBody;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -41,9 +39,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state of one inference request on the HTTP port. */
-final class InferCall implements Reply {
-  private static final Marshaller<ModelInferResponse> RESPONSES =
-      ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
+final class InferCall implements ResponseListener.Unary {
 
   private final InferEndpoint.Dependencies parts;
   private final ServiceRequestContext ctx;
@@ -90,7 +86,7 @@ final class InferCall implements Reply {
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     timer.onBodyReceived();
     if (body == null) {
-      fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
       return;
     }
     try {
@@ -98,10 +94,10 @@ final class InferCall implements Reply {
       // From here on, the request's own deadline applies.
       ctx.clearRequestTimeout();
       call.set(
-          parts.ingress().infer(parts.sender(RestGuard.credentials(ctx), headers), tensors, this));
+          parts.ingress().serve(parts.sender(RestGuard.credentials(ctx), headers), tensors, this));
     } catch (MalformedException e) {
       body.release();
-      fail(parts.errors().errorOf(e));
+      onFailed(parts.errors().errorOf(e));
     }
   }
 
@@ -117,26 +113,26 @@ final class InferCall implements Reply {
   }
 
   @Override
-  public void answer(InputStream response, RequestTiming timing) {
-    served = timing;
+  public void onResponse(Response response) {
+    served = response.timing();
     try (response) {
-      if (!predicts && response.available() <= ParserThreads.SMALL_BYTES) {
-        write(() -> small(RESPONSES.parse(response)));
+      if (!predicts && response.size() <= ParserThreads.SMALL_BYTES) {
+        write(() -> small(response.tensors()));
       } else {
         answerLarge(response);
       }
     } catch (IOException | RefusedException | RuntimeException e) {
-      fail(parts.errors().errorOf(e));
+      onFailed(parts.errors().errorOf(e));
     }
   }
 
-  private void answerLarge(InputStream response) throws IOException, RefusedException {
+  private void answerLarge(Response response) throws IOException, RefusedException {
     PieceSender sender =
         new PieceSender(ctx, parts.threads().blocking(), parts.serving().inFlightBytes());
     boolean taken = false;
     try {
-      RefusedException.reserveOrThrow(sender.hold(), response.available());
-      ModelInferResponse message = RESPONSES.parse(response);
+      RefusedException.reserveOrThrow(sender.hold(), response.size());
+      ModelInferResponse message = response.tensors();
       parts.threads().blocking().execute(() -> write(() -> large(message, sender)));
       taken = true;
     } catch (RejectedExecutionException e) {
@@ -157,11 +153,11 @@ final class InferCall implements Reply {
     try {
       answer.complete(encoder.write());
     } catch (MalformedException e) {
-      fail(new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage())));
+      onFailed(new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage())));
     } catch (IOException e) {
-      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+      onFailed(Response.unreadable(e));
     } catch (RuntimeException e) {
-      fail(parts.errors().errorOf(e));
+      onFailed(parts.errors().errorOf(e));
     }
   }
 
@@ -213,7 +209,7 @@ final class InferCall implements Reply {
   }
 
   @Override
-  public void fail(ServingError error) {
+  public void onFailed(ServingError error) {
     answer.complete(RestErrors.respond(error));
   }
 }

@@ -7,6 +7,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.json.InstancesReader;
 import io.rhizome.node.serving.api.json.SizeLimit;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.ingress.TensorBody;
 import java.util.Map;
 
@@ -39,9 +40,9 @@ record InstancesBody(
   }
 
   @Override
-  public byte[] encode(Target target, ModelMetadataResponse model)
+  public TensorMessage read(Target target, ModelMetadataResponse model)
       throws MalformedException, RefusedException {
-    return TensorBody.encode(
+    return TensorBody.forTarget(
         InstancesReader.read(body.bytes(), model, parameters, limit.bytes(), body.hold()),
         target,
         limit.bytes(),

@@ -1,69 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.ports.rest;
 
-import com.linecorp.armeria.common.HttpHeaders;
+import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
-import com.linecorp.armeria.common.stream.ClosedStreamException;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ErrorResponse;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.error.ServingError;
-import io.rhizome.node.base.runtime.SerialContext;
+import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.models.weights.NameWeights;
-import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.RequestTiming;
-import io.rhizome.node.protocol.Truncation;
-import io.rhizome.node.serving.api.continuation.KeptAnswer;
-import io.rhizome.node.serving.api.openai.AnswerRelay;
+import io.rhizome.node.serving.api.continuation.KeptResponse;
 import io.rhizome.node.serving.api.openai.ApiRoute;
+import io.rhizome.node.serving.api.openai.ResponseRelay;
 import io.rhizome.node.serving.api.openai.TaskRoute;
-import io.rhizome.node.serving.api.openai.TeiAnswer;
 import io.rhizome.node.serving.api.openai.TeiRequest;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.JsonRequestBody;
 import io.rhizome.node.serving.engine.RequestBody;
 import io.rhizome.node.serving.engine.ResponseOrigin;
 import io.rhizome.node.serving.engine.ShowRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.ingress.Sender;
 import io.rhizome.node.serving.ingress.StreamBody;
-import io.rhizome.node.serving.ports.rest.connection.AnswerWriter;
+import io.rhizome.node.serving.ports.rest.connection.ResponseWriter;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ForwardingListener;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A request for an engine, and the answer on its way to the client. All state is touched in its
- * {@link SerialContext} only.
+ * A request in the API of an engine. It reads the client's body, and gives the response its head.
+ * Chunks go straight to the {@link ResponseRelay}.
  */
-final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
-  private static final Logger log = LoggerFactory.getLogger(LanguageModelCall.class);
-
-  /** The number of chunks that may be on their way to the client. */
-  private static final int WINDOW = 16;
-
-  /** Demand is renewed for this many chunks at once, because it passes through every layer. */
-  private static final int RENEWAL = WINDOW / 2;
-
+final class LanguageModelCall extends ForwardingListener {
   /** Proxies close connections on which nothing came for a minute, some after half of that. */
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -80,14 +67,12 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private final RequestHeaders headers;
   private final String path;
 
-  private final HttpResponseWriter out = HttpResponse.streaming();
-  private final AnswerWriter writer;
-  private final SerialContext context = new SerialContext(this::onDefect);
+  private final HttpResponseWriter out;
+  private final ResponseRelay relay;
+  private final DeferredCall call;
   private final Timers timers;
   private final PortTimer portTimer;
-  private Cancellable timer = () -> {};
-  private volatile ApiRoute route;
-  private AnswerRelay relay;
+  private volatile Cancellable timer = () -> {};
 
   /** Null unless the request is one of TEI, and its body is still needed. */
   private volatile @Nullable TeiCall tei;
@@ -95,49 +80,71 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** The status of a text that is too long. TEI has its own. */
   private volatile HttpStatus tooLongStatus = HttpStatus.BAD_REQUEST;
 
-  private volatile boolean isTooLong;
-  private @Nullable TeiAnswer teiAnswer;
-  private StreamHandle call = StreamHandle.NONE;
-  private boolean ended;
-
-  /** The model and the mark of a cut, if the client got its head before an engine was chosen. */
-  private final Map<String, String> trailers = new TreeMap<>();
-
   /** The mesh's spelling of the model; empty until the body is parsed, maybe on another thread. */
   private volatile String model = "";
 
   /** The model's name as the client wrote it. */
   private volatile String askedName = "";
 
-  /** The number of chunks that were sent since demand was last renewed. */
-  private int sentChunks;
-
-  LanguageModelCall(
+  private LanguageModelCall(
       EngineEndpoint endpoint,
       InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
-      RequestHeaders headers) {
+      RequestHeaders headers,
+      HttpResponseWriter out,
+      ResponseRelay relay,
+      DeferredCall call) {
+    super(relay);
     this.endpoint = endpoint;
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
-    this.writer = new AnswerWriter(out, ctx.log().partial().channel());
+    this.path = enginePath(ctx);
+    this.out = out;
+    this.relay = relay;
+    this.call = call;
     this.timers = parts.threads().loops().timers();
     this.portTimer = parts.startTimer();
-    String asked = EngineEndpoint.path(ctx);
-    // llama.cpp has chats at both paths, other engines only at the longer one.
-    this.path =
-        TaskRoute.OTHER_RERANK_PATHS.contains(asked)
-            ? "/v1/rerank"
-            : asked.equals(TeiRequest.EMBED)
-                ? TaskRoute.EMBEDDINGS.path()
-                : asked.equals("/chat/completions") ? "/v1" + asked : asked;
-    this.route = ApiRoute.of(asked.equals(TeiRequest.EMBED) ? asked : path);
-    this.relay = new AnswerRelay(route, false, this);
-    var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));
   }
 
-  /** The answer, which begins when the engine's does. */
+  /** Creates the call of a request whose body is still to come. */
+  static LanguageModelCall of(
+      EngineEndpoint endpoint,
+      InferEndpoint.Dependencies parts,
+      ServiceRequestContext ctx,
+      RequestHeaders headers) {
+    HttpResponseWriter out = HttpResponse.streaming();
+    DeferredCall call = new DeferredCall();
+    ResponseWriter writer =
+        new ResponseWriter(
+            out,
+            ctx.log().partial().channel(),
+            call,
+            (status, fields) -> head(parts, status, fields).build());
+    boolean ofTei = EngineEndpoint.path(ctx).equals(TeiRequest.EMBED);
+    ApiRoute route = ApiRoute.of(ofTei ? TeiRequest.EMBED : enginePath(ctx));
+    ResponseRelay relay =
+        new ResponseRelay(route, headers.contains(KeptResponse.WANTS_NOTE), writer);
+    LanguageModelCall created =
+        new LanguageModelCall(endpoint, parts, ctx, headers, out, relay, call);
+    var unused = out.whenComplete().whenComplete((done, failure) -> created.close());
+    return created;
+  }
+
+  /** Returns the path at which engines take a request. */
+  private static String enginePath(ServiceRequestContext ctx) {
+    String asked = EngineEndpoint.path(ctx);
+    if (TaskRoute.OTHER_RERANK_PATHS.contains(asked)) {
+      return TaskRoute.RERANK.path();
+    }
+    if (asked.equals(TeiRequest.EMBED)) {
+      return TaskRoute.EMBEDDINGS.path();
+    }
+    // llama.cpp has chats at both paths, other engines only at the longer one.
+    return asked.equals("/chat/completions") ? "/v1/chat/completions" : asked;
+  }
+
+  /** The response, which begins when the engine's does. */
   HttpResponse response() {
     return out;
   }
@@ -146,36 +153,29 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   void translate(TeiCall request) {
     tei = request;
     tooLongStatus = HttpStatus.UNPROCESSABLE_ENTITY;
-    route = ApiRoute.of(TeiRequest.EMBED);
-    context.execute(
-        () -> {
-          relay = new AnswerRelay(route, false, this);
-          teiAnswer = request.request().newAnswer(request.activation());
-        });
+    relay.setRoute(ApiRoute.of(TeiRequest.EMBED));
   }
 
   /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     portTimer.onBodyReceived();
-    context.execute(
-        () -> {
-          if (ended && body != null) {
-            body.release();
-          } else if (body == null) {
-            relay.fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
-          } else {
-            start(body);
-          }
-        });
-  }
-
-  private void start(BodyReader.Body body) {
+    if (body == null) {
+      relay.onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      return;
+    }
+    if (!out.isOpen()) {
+      body.release();
+      return;
+    }
     // A stream has no total time limit, only the idle timeout of the serving layer.
     ctx.clearRequestTimeout();
-    call =
-        parts.ingress().stream(
-            parts.sender(RestGuard.credentials(ctx), headers), new LanguageBody(body), this);
-    call.request(WINDOW);
+    TeiCall translated = tei;
+    ResponseListener listener =
+        translated == null
+            ? this
+            : new TeiTranslation(translated.request().newAnswer(translated.activation()), this);
+    Sender sender = parts.sender(RestGuard.credentials(ctx), headers);
+    call.set(parts.ingress().serve(sender, new LanguageBody(body), listener));
   }
 
   /** A body that names its model, as JSON or as a form. */
@@ -234,18 +234,21 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
     @Override
     public EngineRequest message() throws RefusedException, MalformedException {
-      KeptAnswer.checkHeader(passed.get(KeptAnswer.HEADER));
+      KeptResponse.checkHeader(passed.get(KeptResponse.HEADER));
+      ApiRoute route = ApiRoute.of(path);
       boolean streamed = fields != null && fields.isStreamed(route.streamedByDefault());
-      boolean usageAdded = false;
+
       if (streamed
           && route.offersUsage()
           && fields instanceof JsonRequestBody json
           && !json.wantsUsage()) {
         RefusedException.reserveOrThrow(body.hold(), bytes.length);
         bytes = json.withUsage();
-        usageAdded = true;
+        relay.dropUsage();
       }
-      awaitAnswer(streamed, usageAdded);
+      if (streamed) {
+        keepAlive();
+      }
       return new EngineRequest(
           headers.method().name(),
           ctx.query() == null || tei != null ? path : path + "?" + ctx.query(),
@@ -260,16 +263,6 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
       bytes = new byte[0];
       body.release();
     }
-  }
-
-  private void awaitAnswer(boolean streamed, boolean usageAdded) {
-    context.execute(
-        () -> {
-          relay = new AnswerRelay(route, usageAdded, this);
-          if (streamed && !ended) {
-            keepAlive();
-          }
-        });
   }
 
   /** Returns the headers of a client that go with its request. */
@@ -290,131 +283,105 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
         || header.startsWith("openai-")
         || header.startsWith("anthropic-")
         || header.startsWith("x-ratelimit-")
-        || (header.startsWith("rhizome-") && !header.equals(StreamReply.VECTORS));
+        || (header.startsWith("rhizome-") && !header.equals(ResponseListener.VECTORS));
   }
 
   /** Sends keep-alive lines while the response waits for an engine. */
   private void keepAlive() {
     timer =
         timers.schedule(
-            () ->
-                context.execute(
-                    () -> {
-                      if (!ended) {
-                        relay.keepAlive();
-                        keepAlive();
-                      }
-                    }),
+            () -> {
+              if (out.isOpen()) {
+                relay.keepAlive();
+                keepAlive();
+              }
+            },
             KEEP_ALIVE_NANOS);
   }
 
   @Override
   public void onHead(int status, Map<String, String> engineHeaders) {
+    relay.onHead(
+        status,
+        forClient(engineHeaders, RequestTiming.parse(engineHeaders.get(RequestTiming.HEADER))));
+  }
+
+  private Map<String, String> forClient(Map<String, String> given, @Nullable RequestTiming served) {
     Map<String, String> passed = new HashMap<>();
-    engineHeaders.forEach(
+    given.forEach(
         (name, value) -> {
           if (isPassed(name)) {
             passed.put(name, value);
           }
         });
-    RequestTiming served = RequestTiming.parse(engineHeaders.get(RequestTiming.HEADER));
     if (served != null) {
       passed.put(RequestTiming.HEADER, portTimer.header(served));
     }
-    String weights = passed.get(StreamReply.WEIGHTS);
-    context.execute(
-        () -> {
-          if (relay.isPromised()) {
-            AnsweringModel.of(passed).forEachHeader(trailers::put);
-            if (passed.containsKey(Truncation.HEADER)) {
-              trailers.put(Truncation.HEADER, passed.get(Truncation.HEADER));
-            }
-            if (weights != null
-                && headers.contains(KeptAnswer.WANTS_NOTE)
-                && !KeptAnswer.isTurnedOff(passed)) {
-              send(KeptAnswer.weightsNote(weights));
-            }
-          }
-          if (status != HttpStatus.OK.code()) {
-            teiAnswer = null;
-          }
-          relay.begin(status, passed);
-        });
+    return passed;
   }
 
-  @Override
-  public void onChunk(byte[] bytes) {
-    context.execute(
-        () -> {
-          try {
-            relay.add(teiAnswer == null ? bytes : teiAnswer.translate(bytes));
-          } catch (IOException e) {
-            relay.fail(
-                new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
-          }
-        });
-  }
-
-  @Override
-  public void onCompleted() {
-    context.execute(() -> relay.end());
-  }
-
-  @Override
-  public void fail(ServingError error) {
-    isTooLong = error.has(Reason.CONTEXT_EXCEEDED);
-    ErrorResponse response = error.response();
-    if (response == null) {
-      context.execute(() -> relay.fail(endpoint.withAdvice(error, ctx, model, askedName)));
-    } else {
-      onHead(response.status(), response.headers());
-      onChunk(response.body());
-      onCompleted();
-    }
-  }
-
-  @Override
-  public void begin(int status, Map<String, String> answerHeaders) {
-    ResponseHeadersBuilder head =
-        ResponseHeaders.builder(isTooLong ? tooLongStatus : HttpStatus.valueOf(status));
-    answerHeaders.forEach(head::add);
+  private static ResponseHeadersBuilder head(
+      InferEndpoint.Dependencies parts, int status, Map<String, String> fields) {
+    ResponseHeadersBuilder head = ResponseHeaders.builder(status);
+    fields.forEach(head::add);
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
-    writer.writeHead(head.build());
+    return head;
   }
 
+  /** Sends the response of a model in a node. */
   @Override
-  public void send(byte[] bytes) {
-    boolean open = bytes.length == 0 || writer.tryWrite(bytes);
-    if (open && ++sentChunks == RENEWAL) {
-      sentChunks = 0;
-      writer.whenConsumed(() -> call.request(RENEWAL));
+  public void onResponse(Response response) {
+    ResponseHeadersBuilder head =
+        head(parts, HttpStatus.OK.code(), forClient(response.headers(), response.timing()));
+    try {
+      if (response.size() <= ParserThreads.SMALL_BYTES) {
+        sendAtOnce(head, response.bytes());
+      } else {
+        PieceSender sender =
+            new PieceSender(ctx, parts.threads().blocking(), parts.serving().inFlightBytes(), out);
+        RefusedException.reserveOrThrow(sender.hold(), response.size());
+        relay.handOver(() -> sender.send(head.build(), response::nextPiece));
+      }
+    } catch (IOException e) {
+      onFailed(Response.unreadable(e));
+    } catch (RefusedException e) {
+      onFailed(e.error());
+    }
+  }
+
+  /** On the client's loop, the head and the body leave with one wake-up and one system call. */
+  private void sendAtOnce(ResponseHeadersBuilder head, byte[] body) {
+    Runnable write =
+        () -> {
+          if (out.tryWrite(head.contentLength(body.length).build())
+              && out.tryWrite(HttpData.wrap(body))) {
+            out.close();
+          }
+        };
+    if (parts.threads().loops().isCurrentThread()) {
+      relay.handOver(write);
+    } else {
+      var unused = timers.schedule(() -> relay.handOver(write), 0);
     }
   }
 
   @Override
-  public void end() {
-    if (!trailers.isEmpty()) {
-      var unused = out.tryWrite(HttpHeaders.builder().add(trailers.entrySet()).build());
+  public void onFailed(ServingError error) {
+    ErrorResponse response = error.response();
+    int usual = response == null ? error.code().http() : response.status();
+    int status = error.has(Reason.CONTEXT_EXCEEDED) ? tooLongStatus.code() : usual;
+    if (response == null) {
+      relay.onFailed(endpoint.withAdvice(error, ctx, model, askedName), status);
+    } else {
+      onHead(status, response.headers());
+      relay.onChunk(response.body());
+      relay.onCompleted();
     }
-    out.close();
-  }
-
-  @Override
-  public void reset() {
-    out.close(ClosedStreamException.get());
   }
 
   /** Releases the request after the response ended or the client disconnected. */
   private void close() {
-    if (!ended) {
-      ended = true;
-      timer.cancel();
-      call.cancel();
-    }
-  }
-
-  private void onDefect(Throwable error) {
-    log.error("unexpected error in a request for an engine", error);
-    context.execute(() -> relay.fail(new ServingError(ErrorCode.INTERNAL, "internal error")));
+    timer.cancel();
+    call.cancel();
   }
 }

@@ -23,7 +23,7 @@ public final class PieceSender {
 
   private final ServiceRequestContext ctx;
   private final Executor threads;
-  private final HttpResponseWriter out = HttpResponse.streaming();
+  private final HttpResponseWriter out;
   private final InFlightBytes.Hold hold;
 
   /** Makes a body's pieces. Blocks. */
@@ -34,6 +34,13 @@ public final class PieceSender {
 
   /** Creates a sender that produces pieces on {@code threads}. */
   public PieceSender(ServiceRequestContext ctx, Executor threads, InFlightBytes inFlight) {
+    this(ctx, threads, inFlight, HttpResponse.streaming());
+  }
+
+  /** Creates the sender of a response that the server already waits for. */
+  PieceSender(
+      ServiceRequestContext ctx, Executor threads, InFlightBytes inFlight, HttpResponseWriter out) {
+    this.out = out;
     this.ctx = ctx;
     this.threads = threads;
     this.hold = inFlight.sending(() -> out.close(new IOException("the client reads too slowly")));
@@ -48,8 +55,9 @@ public final class PieceSender {
   /** Starts sending and disables the request timeout. */
   public HttpResponse send(ResponseHeaders headers, Pieces pieces) {
     ctx.clearRequestTimeout();
-    out.write(headers);
-    schedule(pieces);
+    if (out.tryWrite(headers)) {
+      schedule(pieces);
+    }
     return out;
   }
 

@@ -15,10 +15,10 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.AnsweringModel;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.serving.api.json.InferRequestReader;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
-import io.rhizome.node.serving.engine.DeferredCall;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.ingress.StreamBody;
+import io.rhizome.node.serving.response.DeferredCall;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * An inference request for a model of an engine that speaks the Open Inference Protocol, such as
  * Triton. Its bytes pass as they are, in both directions.
  */
-final class TensorServerCall implements StreamReply {
+final class TensorServerCall implements ResponseListener {
 
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", InferEndpoint.JSON_BYTES.toString(), SERVED_BY, PATH);
@@ -72,15 +72,17 @@ final class TensorServerCall implements StreamReply {
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     timer.onBodyReceived();
     if (body == null) {
-      fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
       return;
     }
     ctx.clearRequestTimeout();
     var unused = out.whenComplete().whenComplete((done, error) -> call.cancel());
     call.request(1);
     call.set(
-        parts.ingress().stream(
-            parts.sender(RestGuard.credentials(ctx), headers), new UnchangedBody(body), this));
+        parts
+            .ingress()
+            .serve(
+                parts.sender(RestGuard.credentials(ctx), headers), new UnchangedBody(body), this));
   }
 
   private final class UnchangedBody implements StreamBody {
@@ -156,7 +158,7 @@ final class TensorServerCall implements StreamReply {
   }
 
   @Override
-  public void fail(ServingError error) {
+  public void onFailed(ServingError error) {
     // An abort ends the stream even if nobody reads it yet; a close would not.
     out.abort();
     ErrorResponse response = error.response();

@@ -16,9 +16,10 @@ import io.rhizome.node.policy.access.ClientCredentials;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.json.SizeLimit;
-import io.rhizome.node.serving.engine.DeferredCall;
+import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
 import io.rhizome.node.serving.ingress.IngressBody;
 import io.rhizome.node.serving.ingress.TensorBody;
+import io.rhizome.node.serving.response.DeferredCall;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,7 +57,7 @@ final class VisionEndpoint implements HttpService {
     private final RequestHeaders headers;
     private final String contentType;
     private final PortTimer timer = parts.startTimer();
-    private final DetectionReply reply = new DetectionReply(timer);
+    private final DetectionResponse reply = new DetectionResponse(timer);
     private final DeferredCall call = new DeferredCall();
 
     Detection(ServiceRequestContext ctx, RequestHeaders headers) {
@@ -101,7 +102,7 @@ final class VisionEndpoint implements HttpService {
     private void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
       timer.onBodyReceived();
       if (body == null) {
-        reply.fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+        reply.onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
         return;
       }
       ctx.clearRequestTimeout();
@@ -130,7 +131,7 @@ final class VisionEndpoint implements HttpService {
         call.set(
             parts
                 .ingress()
-                .infer(
+                .serve(
                     parts.sender(credentials, headers),
                     new Image(name, form.image(), body, parts.body()),
                     reply));
@@ -141,7 +142,7 @@ final class VisionEndpoint implements HttpService {
 
     private void refuse(BodyReader.Body body, Exception failure) {
       body.release();
-      reply.fail(parts.errors().errorOf(failure));
+      reply.onFailed(parts.errors().errorOf(failure));
     }
   }
 
@@ -159,12 +160,12 @@ final class VisionEndpoint implements HttpService {
     }
 
     @Override
-    public byte[] encode(Target target, ModelMetadataResponse model)
+    public TensorMessage read(Target target, ModelMetadataResponse model)
         throws MalformedException, RefusedException {
       if (file == null) {
         throw new MalformedException("the form has no field 'image'");
       }
-      return TensorBody.encode(
+      return TensorBody.forTarget(
           MediaBody.read(model, file).request(), target, limit.bytes(), body.hold());
     }
 

@@ -4,7 +4,8 @@ package io.rhizome.node.serving.api.openai;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.fuzz.ParserContract;
-import io.rhizome.node.serving.engine.TokenReader;
+import io.rhizome.node.serving.response.EventSplitter;
+import io.rhizome.node.serving.response.TokenReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -33,16 +34,17 @@ class EventSplitterTest {
     byte[] stream = bytes(TEXT + TEXT + USAGE + DONE);
     for (int seed = 0; seed < 500; seed++) {
       Random random = new Random(seed);
-      EventSplitter all = new EventSplitter(false, false);
-      EventSplitter some = new EventSplitter(false, true);
+      EventSplitter all = new EventSplitter(false);
+
       TokenReader tokens = new TokenReader();
       ByteArrayOutputStream whole = new ByteArrayOutputStream();
       ByteArrayOutputStream withoutUsage = new ByteArrayOutputStream();
       for (int from = 0; from < stream.length; ) {
         int to = Math.min(stream.length, from + 1 + random.nextInt(1 + seed));
         byte[] chunk = Arrays.copyOfRange(stream, from, to);
-        whole.writeBytes(all.split(chunk));
-        withoutUsage.writeBytes(some.split(chunk));
+        byte[] events = all.split(chunk);
+        whole.writeBytes(events);
+        withoutUsage.writeBytes(AddedUsage.remove(events));
         tokens.read(chunk);
         assertThat(text(whole.toByteArray())).as("seed %d", seed).matches("(?s)|.*\n\r?\n");
         from = to;
@@ -58,7 +60,7 @@ class EventSplitterTest {
 
   @Test
   void splitsNewlineDelimitedEvents() {
-    EventSplitter lines = new EventSplitter(true, false);
+    EventSplitter lines = new EventSplitter(true);
     assertThat(text(lines.split(bytes("{\"a\":1}\n{\"b")))).isEqualTo("{\"a\":1}\n");
     assertThat(text(lines.split(bytes("\":2}\n")))).isEqualTo("{\"b\":2}\n");
     assertThat(lines.rest()).isEmpty();
@@ -66,7 +68,7 @@ class EventSplitterTest {
 
   @Test
   void passesOnAnEventThatExceedsTheBufferLimit() {
-    EventSplitter splitter = new EventSplitter(false, true);
+    EventSplitter splitter = new EventSplitter(false);
     String start = "data: " + "x".repeat(EventSplitter.MAX_HELD_BYTES);
     String passed = text(splitter.split(bytes(start)));
     assertThat(passed).hasSizeGreaterThan(EventSplitter.MAX_HELD_BYTES);
@@ -99,7 +101,7 @@ class EventSplitterTest {
     byte[] event = bytes("data: " + "x".repeat(EventSplitter.MAX_HELD_BYTES - 8) + "\n\n");
     Callable<byte[]> split =
         () -> {
-          EventSplitter splitter = new EventSplitter(false, true);
+          EventSplitter splitter = new EventSplitter(false);
           byte[] passed = {};
           for (byte next : event) {
             passed = splitter.split(new byte[] {next});

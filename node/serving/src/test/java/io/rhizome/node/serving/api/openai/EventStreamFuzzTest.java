@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
+import io.rhizome.node.serving.response.EventSplitter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
@@ -39,10 +40,10 @@ class EventStreamFuzzTest {
   public static boolean fuzzerTestOneInput(byte[] input) {
     List<byte[]> chunks = Fuzzer.chunks(input);
     for (boolean eventPerLine : List.of(false, true)) {
-      assertThat(CONTRACT.parse(input, () -> split(new EventSplitter(eventPerLine, false), chunks)))
+      assertThat(CONTRACT.parse(input, () -> split(new EventSplitter(eventPerLine), chunks)))
           .contains(input);
     }
-    CONTRACT.parse(input, () -> split(new EventSplitter(false, true), chunks));
+    CONTRACT.parse(input, () -> AddedUsage.remove(input));
     return CONTRACT.parse(input, () -> isComplete(chunks)).orElse(false);
   }
 

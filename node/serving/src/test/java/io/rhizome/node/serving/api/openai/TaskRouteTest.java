@@ -61,7 +61,7 @@ class TaskRouteTest {
   }
 
   private static String answer(TaskRequest task, ModelInferResponse response) throws Exception {
-    TaskRequest.Answer answer = task.answer(response);
+    TaskRequest.Body answer = task.answer(response);
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     do {
       byte[] piece = answer.next();

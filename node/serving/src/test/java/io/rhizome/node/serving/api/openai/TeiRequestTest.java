@@ -17,7 +17,7 @@ class TeiRequestTest {
     return TeiRequest.read(path, json(body)).orElseThrow();
   }
 
-  private static String byteByByte(TeiAnswer answer, String body) throws Exception {
+  private static String byteByByte(TeiResponse answer, String body) throws Exception {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (byte next : json(body)) {
       all.writeBytes(answer.translate(new byte[] {next}));

@@ -18,9 +18,9 @@ import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.serving.dispatch.Forwarder;
-import io.rhizome.node.serving.dispatch.reply.StreamReply;
 import io.rhizome.node.serving.engine.EngineRequest;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ class PeerStreamTest {
   private final Result result = new Result();
   private final List<EngineRequest> requests = new ArrayList<>();
   private final List<Integer> asked = new ArrayList<>();
-  private @Nullable StreamReply reply;
+  private @Nullable ResponseListener reply;
   private boolean cancelled;
   private @Nullable Server server;
   private @Nullable ManagedChannel channel;
@@ -100,7 +100,7 @@ class PeerStreamTest {
         new StreamHandler(
             (request, prompt, headers, call) -> {
               requests.add(request);
-              reply = new GrpcStreamReply(call, this::trailers);
+              reply = new GrpcStreamResponse(call, this::trailers);
               return new StreamHandle() {
                 @Override
                 public void request(int chunks) {
@@ -128,7 +128,7 @@ class PeerStreamTest {
     return trailers;
   }
 
-  private StreamReply reply() {
+  private ResponseListener reply() {
     if (reply == null) {
       throw new AssertionError("no request came");
     }
@@ -218,7 +218,7 @@ class PeerStreamTest {
   void passesOnAPeersErrorAndReport() throws Exception {
     call();
 
-    reply().fail(new ServingError(ErrorCode.OVERLOADED, "full"));
+    reply().onFailed(new ServingError(ErrorCode.OVERLOADED, "full"));
 
     assertThat(result.errors).containsExactly(new ServingError(ErrorCode.OVERLOADED, "full", 8));
     assertThat(result.reports).containsExactly(REPORT);
@@ -240,7 +240,7 @@ class PeerStreamTest {
     call();
 
     reply()
-        .fail(
+        .onFailed(
             new ServingError(ErrorCode.UNAVAILABLE, "the engine aborted its answer")
                 .because(Set.of(Reason.ENGINE_SILENT)));
 

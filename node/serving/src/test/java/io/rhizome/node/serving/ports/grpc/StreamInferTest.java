@@ -17,8 +17,9 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
-import io.rhizome.node.serving.dispatch.reply.Reply;
 import io.rhizome.node.serving.ingress.ResponseParts;
+import io.rhizome.node.serving.response.Response;
+import io.rhizome.node.serving.response.ResponseListener;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class StreamInferTest {
-  private final List<Reply> replies = new ArrayList<>();
+  private final List<ResponseListener> replies = new ArrayList<>();
   private final List<Integer> cancelled = new ArrayList<>();
   private final List<String> told = new ArrayList<>();
   private final List<ResponseParts> parts = new ArrayList<>();
@@ -89,7 +90,7 @@ class StreamInferTest {
 
   private void answer(int number) {
     byte[] response = ModelInferResponse.newBuilder().setId("r" + number).build().toByteArray();
-    replies.get(number).answer(RawMessages.stream(response), RequestTiming.ZERO);
+    replies.get(number).onResponse(Response.of(response, RequestTiming.ZERO));
   }
 
   @Test
@@ -108,7 +109,7 @@ class StreamInferTest {
     send(3);
     requests.onCompleted();
     answer(2);
-    replies.get(1).fail(new ServingError(ErrorCode.INVALID, "bad shape"));
+    replies.get(1).onFailed(new ServingError(ErrorCode.INVALID, "bad shape"));
     assertThat(told).isEmpty();
 
     answer(0);

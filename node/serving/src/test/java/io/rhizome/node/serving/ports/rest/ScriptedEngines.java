@@ -4,10 +4,10 @@ package io.rhizome.node.serving.ports.rest;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
 import io.rhizome.node.serving.engine.AttachedEngines;
-import io.rhizome.node.serving.engine.EngineListener;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.Requester;
-import io.rhizome.node.serving.engine.StreamHandle;
+import io.rhizome.node.serving.response.ResponseListener;
+import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -36,11 +36,11 @@ final class ScriptedEngines implements AttachedEngines {
   /** A request at the engine. */
   static final class Call implements StreamHandle {
     final EngineRequest request;
-    final EngineListener reply;
+    final ResponseListener reply;
     final Semaphore wanted = new Semaphore(0);
     final CountDownLatch cancelled = new CountDownLatch(1);
 
-    Call(EngineRequest request, EngineListener reply) {
+    Call(EngineRequest request, ResponseListener reply) {
       this.request = request;
       this.reply = reply;
     }
@@ -90,7 +90,7 @@ final class ScriptedEngines implements AttachedEngines {
 
   @Override
   public StreamHandle call(
-      String model, EngineRequest request, Requester requester, EngineListener reply) {
+      String model, EngineRequest request, Requester requester, ResponseListener reply) {
     Call call = new Call(request, reply);
     calls.add(call);
     return call;
