@@ -20,7 +20,7 @@ class SourceSizeTest {
   private static final Path ROOT = Path.of("../..");
   private static final Pattern MODULE = Pattern.compile("<module>(.*?)</module>");
   private static final int MAX_PACKAGE_FILES = 40;
-  private static final int MAX_MODULE_LINES = 70_000;
+  private static final int MAX_MODULE_LINES = 40_000;
 
   /** Plug-ins import the classes of this package, so they cannot move. It must not grow. */
   private static final Map<Path, Integer> LARGER_PACKAGES =
@@ -42,14 +42,16 @@ class SourceSizeTest {
   }
 
   @Test
-  void noModuleHasMoreThanSeventyThousandLines() throws IOException {
+  void noModuleHasMoreThanFortyThousandLines() throws IOException {
     for (Path module : modulesIn(ROOT)) {
       int lines = 0;
       for (Path file : sourcesOf(module)) {
         lines += Files.readAllLines(file).size();
       }
       assertThat(lines)
-          .as("lines in %s; give a large feature a module of its own", module)
+          .as(
+              "lines in %s; move a package to the module of its subject, or delete what is said twice",
+              module)
           .isLessThanOrEqualTo(MAX_MODULE_LINES);
     }
   }
