@@ -4,7 +4,7 @@
  * io.rhizome.scheduler.upgrade.Waves} opens one group of sites after another, and {@link
  * io.rhizome.scheduler.upgrade.Turns} keeps nodes that back each other up from switching at once.
  *
- * <p>Depends only on gossip's value types. The daemon's {@code features.upgrade} drives it.
+ * <p>Depends only on gossip's value types. The package {@code daemon.upgrade} drives it.
  */
 @NullMarked
 package io.rhizome.scheduler.upgrade;

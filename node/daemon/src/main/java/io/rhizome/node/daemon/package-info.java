@@ -3,10 +3,9 @@
  * The daemon's wiring. The {@code *Wiring} classes build the shared parts, and {@link
  * io.rhizome.node.daemon.Node} plugs the features into them.
  *
- * <p>The daemon has four layers, each of which uses only those before it: {@code base}, {@code
- * core}, {@code request} and {@code features}. Start reading at {@code Node}. Then follow a request
- * from {@code request.ports.grpc} through {@code request.ingress} and {@code request.serving} to
- * the executor, or over {@code core.mesh} to a peer.
+ * <p>Start reading at {@code Node}. Only it and the wiring lie in this package, and only they use
+ * {@code observability.telemetry}. A feature gets its state files, its channels to peers and the
+ * HTTP client from them.
  */
 @NullMarked
 package io.rhizome.node.daemon;

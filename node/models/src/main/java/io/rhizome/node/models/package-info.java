@@ -6,6 +6,14 @@
  * support}, {@code store}, {@code loading} and {@code download}. None depends on gRPC.
  *
  * <p>A request for a model without a holder: {@code MissingModels} -> {@code AbsentHolders}.
+ *
+ * <p>A push: {@code ModelUploadStream} -> {@code Models} -> {@code ModelImport} -> {@code
+ * FileModelStore}. The node loads and announces the model: {@code ModelLoader} -> {@code
+ * VerifyingLoader} -> {@code Executor}, then {@code Inventory} -> {@code NodeAdvertisement}.
+ *
+ * <p>A fetch by another node: {@code ModelDownloads} -> {@code ModelFetcher} -> {@code FileFetch}
+ * -> {@code Download} -> {@code GrpcModelSource} -> the peer's {@code ModelService} -> {@code
+ * ModelExports}.
  */
 @NullMarked
 package io.rhizome.node.models;

@@ -2,8 +2,8 @@
 /**
  * Runs the {@code Pipeline} documents of policy: chooses each one's owner, moves inputs from its
  * source through its steps to its sinks, and shows its state. Depends on its subpackages and the
- * lower layers. Start reading at {@link io.rhizome.node.pipelines.PipelinesFeature}, then {@code
- * Ownership} and {@code PipelineRun}.
+ * modules up to {@code serving}. Start reading at {@link
+ * io.rhizome.node.pipelines.PipelinesFeature}, then {@code Ownership} and {@code PipelineRun}.
  *
  * <p>A sink that is removed: {@code BacklogOption} or {@code PolicyService} -> {@code
  * BacklogSurvey} -> {@code BacklogLosses}; at the holder, {@code PipelineDriver} -> {@code

@@ -6,6 +6,12 @@
  * implementation. A write is a {@link io.rhizome.node.policy.Proposal} that carries its own proof;
  * once committed it is a {@link io.rhizome.node.policy.PolicyRecord}, and versions count records:
  * 1, 2, 3, without a gap. Atomix appears in {@code policy.raft} only.
+ *
+ * <p>A write: {@code PolicyService} -> {@code NodePolicyStore}, which answers once its watchers
+ * have the change. On a follower: {@code FollowerPolicyStore} -> a voter's {@code
+ * PolicyFeedService}. On a voter: {@code AtomixPolicyStore} -> {@code Proposer} -> Raft, through
+ * {@code RaftDispatcher} -> {@code PolicyReplica} -> {@code PolicyMachine}. The change spreads:
+ * {@code ShownPolicy} -> {@code PolicyFeed} -> a {@code FollowerStream} to each follower.
  */
 @NullMarked
 package io.rhizome.node.policy;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Lets an engine of this node continue an answer that another engine began. The request comes from
- * {@code request.api.continuation}.
+ * {@code serving.api.continuation}.
  *
  * <p>Start reading at {@link io.rhizome.node.engines.continuation.ContinuedCall}. It asks {@code
  * TurnProbes} whether the engine continues a turn, sends the request that {@code Prefill} writes,
