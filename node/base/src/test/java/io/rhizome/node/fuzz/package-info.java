@@ -11,7 +11,7 @@
  * each finding into a unit test:
  *
  * <pre>
- * tests=target/test-classes:../core/target/test-classes:../request/target/test-classes
+ * tests=target/test-classes:../base/target/test-classes:../serving/target/test-classes
  * java -cp "target/jazzer/*:$tests:../daemon/target/rhizome/lib/*" \
  *   com.code_intelligence.jazzer.Jazzer \
  *   --target_class=io.rhizome.node.models.OnnxFileFuzzTest \
