@@ -4,6 +4,7 @@ package io.rhizome.node.executor.backend;
 import ai.onnxruntime.OnnxTensor;
 import ai.onnxruntime.OnnxTensorLike;
 import ai.onnxruntime.OrtException;
+import ai.onnxruntime.OrtLoggingLevel;
 import ai.onnxruntime.OrtSession;
 import com.sun.jna.Callback;
 import com.sun.jna.Function;
@@ -30,6 +31,7 @@ record OnnxNativeApi(Pointer table, Field valueHandle, Field sessionHandle) {
 
   // Positions in the function table OrtApi. Releases only ever append to it.
   private static final int GET_ERROR_MESSAGE = 2;
+  private static final int CREATE_ENV = 3;
   private static final int GET_STRING_TENSOR_DATA_LENGTH = 53;
   private static final int GET_STRING_TENSOR_CONTENT = 54;
   private static final int RELEASE_STATUS = 93;
@@ -61,6 +63,14 @@ record OnnxNativeApi(Pointer table, Field valueHandle, Field sessionHandle) {
           e.toString());
       return null;
     }
+  }
+
+  /**
+   * Takes a reference to the runtime's one environment, and never releases it. The Java API
+   * releases its own in a shutdown hook, while a stopping node may still load and run models.
+   */
+  void retainEnvironment() throws OrtException {
+    call(CREATE_ENV, OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR.getValue(), "rhizome", new long[1]);
   }
 
   void overwrite(OnnxTensor tensor, long index, ByteBuffer element) throws OrtException {

@@ -10,6 +10,7 @@ import ai.onnxruntime.OrtSession.SessionOptions;
 import ai.onnxruntime.providers.OrtCUDAProviderOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.NativeExit;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.Gpu.Access;
 import io.rhizome.node.executor.devices.Gpu.Kind;
@@ -95,6 +96,7 @@ public final class OnnxRuntime implements GpuSource {
       return environment;
     }
     OnnxLibraries.disableTelemetry();
+    NativeExit.watch();
     try {
       if (libraries == null) {
         OnnxLibraries.unpack();
@@ -102,8 +104,11 @@ public final class OnnxRuntime implements GpuSource {
         OnnxLibraries.use(libraries.toAbsolutePath());
       }
       environment = OrtEnvironment.getEnvironment(OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR);
+      if (OnnxNativeApi.INSTANCE != null) {
+        OnnxNativeApi.INSTANCE.retainEnvironment();
+      }
       return environment;
-    } catch (IOException | RuntimeException | LinkageError e) {
+    } catch (IOException | OrtException | RuntimeException | LinkageError e) {
       throw new InferenceException(
           Code.LOCAL_FAULT,
           "ONNX Runtime does not start on this machine: "

@@ -107,7 +107,7 @@ record Loader(Program program, ReleaseDirectory releases, List<String> arguments
   /** Ends a process whose node has stopped for another release. */
   int startAgain(int status) throws IOException, InterruptedException {
     if (System.getenv("RHIZOME_LOADER") != null) {
-      Runtime.getRuntime().halt(status); // The loader is the parent, and reads the status.
+      NodeStop.halt(status); // The loader is the parent, and reads the status.
     }
     return run();
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.local.setup;
 
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.daemon.Node;
+import io.rhizome.node.executor.NativeExit;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -67,7 +68,7 @@ final class NodeStop {
               LockSupport.parkNanos(DRAIN_LIMIT.plus(STOP_GRACE).toNanos());
               log.error("shutdown timed out; halting the process");
               LockSupport.parkNanos(LAST_LINE_TIME.toNanos());
-              Runtime.getRuntime().halt(ExitStatus.FAILED);
+              halt(ExitStatus.FAILED);
             },
             "rhizome-watchdog");
     watchdog.setDaemon(true);
@@ -80,6 +81,7 @@ final class NodeStop {
       var unused = opened.get(OPEN_LIMIT.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
       log.warn("stopping without a drain, because the start has not ended");
+      NativeExit.skipDestructors();
       return;
     }
     haltLater();
@@ -91,6 +93,12 @@ final class NodeStop {
       status = ExitStatus.FAILED;
     }
     // The kernel releases the directory's lock with the process.
+    halt(status);
+  }
+
+  /** Ends the process, even while a runtime still loads or compiles a model. */
+  static void halt(int status) {
+    NativeExit.skipDestructors();
     Runtime.getRuntime().halt(status);
   }
 
