@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the list of files that `rhizome gpu setup` fetches, with their sizes and digests.
+"""Prints the list of files that `rhizome gpu setup` and deploy/add-openvino fetch, with their sizes and digests.
 
     python3 deploy/packaging/pin_gpu_libraries.py FOLDER > node/cli/src/main/resources/gpu/downloads.tsv
 
@@ -87,6 +87,7 @@ def main(folder: Path) -> None:
           "library, platform, bytes, digest, registry, package, file")
     for platform in WHEEL_TAGS:
         pin_wheel("ONNX_WEBGPU", platform, "onnxruntime-ep-webgpu==0.4.0", folder)
+    pin_wheel("OPENVINO", LINUX_X86, "openvino==2026.5.1", folder)
     pin_llama(folder)
     pin_onnx_runtime(folder)
     for library, requirements in (("CUDA", CUDA), ("PYTORCH_CUDA", PYTORCH)):

@@ -141,7 +141,10 @@ public final class Node implements AutoCloseable {
     NodeRuntime runtime = NodeRuntime.system();
     long startNanos = runtime.nanos();
     LocalExecutor executor =
-        shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
+        shutdown.add(
+            LocalExecutor.start(
+                config.executorConfig().withRuntimeTrials(config.data().resolve("runtimes")),
+                runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown, runtime, process.log());
     revocation =

@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
  *     its own, which use the CPU
  * @param llamaServer the program that runs GGUF models; null to search the {@code PATH}
  * @param gpuLibraries the directory that {@code rhizome gpu setup} fills; null for none
+ * @param runtimeTrials the directory for trials of OpenVINO; null to keep ONNX Runtime on the CPU
  */
 public record ExecutorConfig(
     int workers,
     int queueCapacity,
     @Nullable Path onnxLibraries,
     @Nullable Path llamaServer,
-    @Nullable Path gpuLibraries) {
+    @Nullable Path gpuLibraries,
+    @Nullable Path runtimeTrials) {
   private static final int QUEUE_PER_WORKER = 64;
   private static final int MAX_WORKERS = 1024;
   private static final int MAX_QUEUE = 1 << 20;
@@ -39,6 +41,21 @@ public record ExecutorConfig(
   /** Limits of an executor that uses ONNX Runtime's own libraries. */
   public ExecutorConfig(int workers, int queueCapacity) {
     this(workers, queueCapacity, null, null, null);
+  }
+
+  /** An executor that keeps ONNX Runtime for all models on the CPU. */
+  public ExecutorConfig(
+      int workers,
+      int queueCapacity,
+      @Nullable Path onnxLibraries,
+      @Nullable Path llamaServer,
+      @Nullable Path gpuLibraries) {
+    this(workers, queueCapacity, onnxLibraries, llamaServer, gpuLibraries, null);
+  }
+
+  public ExecutorConfig withRuntimeTrials(Path directory) {
+    return new ExecutorConfig(
+        workers, queueCapacity, onnxLibraries, llamaServer, gpuLibraries, directory);
   }
 
   /** Returns one worker per core and 64 queue slots per worker. */

@@ -56,6 +56,10 @@ public final class Reshapes {
     }
   }
 
+  public boolean isEmpty() {
+    return inputs.isEmpty() && outputs.isEmpty();
+  }
+
   /** Returns the name of a tensor's parameter; {@code side} is "input" or "output". */
   public static String parameter(String side, String tensor) {
     return PREFIX + side + "." + tensor;

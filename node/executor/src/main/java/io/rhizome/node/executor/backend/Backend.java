@@ -7,6 +7,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * Runs models in this process, with one blocking call per request, or in a {@link ModelServer}.
@@ -67,6 +68,11 @@ public interface Backend extends AutoCloseable {
    */
   default boolean runsInline() {
     return false;
+  }
+
+  /** Returns another way to run this backend's models on the CPU, if one is installed. */
+  default Optional<SecondRuntime> secondRuntime() {
+    return Optional.empty();
   }
 
   @Override

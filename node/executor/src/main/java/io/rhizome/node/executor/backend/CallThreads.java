@@ -6,7 +6,7 @@ import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.store.Manifest;
 
 /** Limits the threads on which a runtime computes one call. */
-final class CallThreads {
+public final class CallThreads {
 
   /** All threads meet after each operator, so more of them mostly wait for each other. */
   private static final int MAX_THREADS = 16;
@@ -20,13 +20,13 @@ final class CallThreads {
   private CallThreads() {}
 
   /** Returns the threads for a call that the calling thread begins now. */
-  static int forCaller() {
+  public static int forCaller() {
     int threads = forWorkers(Workers.coresOfCaller());
     return threads > 1 && OTHERS.leaveRoomFor(System.nanoTime(), threads) ? threads : 1;
   }
 
   /** Returns the threads for a call that has that many workers. Respects a container's quota. */
-  static int forWorkers(int workers) {
+  public static int forWorkers(int workers) {
     return Math.min(MAX_THREADS, Math.min(workers, CORES));
   }
 

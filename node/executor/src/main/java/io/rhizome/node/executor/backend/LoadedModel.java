@@ -2,11 +2,13 @@
 package io.rhizome.node.executor.backend;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.ModelRuntime;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.store.TensorSpec;
 import java.util.List;
+import java.util.Optional;
 
 /** A model in memory. {@link #run} may be called from many threads at once, until closed. */
 public interface LoadedModel extends AutoCloseable {
@@ -21,6 +23,21 @@ public interface LoadedModel extends AutoCloseable {
   /** As {@link #run(List)}. A backend that can abort a call does so when the signal is raised. */
   default List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
     return run(inputs);
+  }
+
+  /** Does the same for tensors that a client has sent, and that no task has made. */
+  default List<Tensor> runRaw(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    return run(inputs, stop);
+  }
+
+  /** Returns the length to which that many tokens are best padded, if padding is harmless. */
+  default int paddedLength(int tokens) {
+    return tokens;
+  }
+
+  /** Describes the runtime, if the backend has several. */
+  default Optional<ModelRuntime> runtime() {
+    return Optional.empty();
   }
 
   /**

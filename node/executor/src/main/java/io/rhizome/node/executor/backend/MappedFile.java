@@ -10,8 +10,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
 /** A file that is mapped for reading. Nothing may use its bytes after {@link #close}. */
-record MappedFile(ByteBuffer bytes) implements Closeable {
-  static MappedFile open(Path file) throws IOException {
+public record MappedFile(ByteBuffer bytes) implements Closeable {
+  public static MappedFile open(Path file) throws IOException {
     try (FileChannel in = FileChannel.open(file)) {
       return new MappedFile(in.map(FileChannel.MapMode.READ_ONLY, 0, in.size()));
     }
@@ -20,9 +20,13 @@ record MappedFile(ByteBuffer bytes) implements Closeable {
   /** Windows cannot delete a mapped file, so there the mapping must not wait for the collector. */
   @Override
   public void close() throws IOException {
-    if (!HostSystem.WINDOWS) {
-      return;
+    if (HostSystem.WINDOWS) {
+      unmap();
     }
+  }
+
+  /** Ends the mapping now, so that the pages that were read stop counting as this process's. */
+  public void unmap() throws IOException {
     try {
       Class<?> unsafe = Class.forName("sun.misc.Unsafe");
       Field instance = unsafe.getDeclaredField("theUnsafe");

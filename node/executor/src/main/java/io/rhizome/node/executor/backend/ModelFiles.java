@@ -8,11 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Finds the file that a backend loads among a model's files. */
-final class ModelFiles {
+public final class ModelFiles {
   private ModelFiles() {}
 
   /** The first file with that suffix; fails with {@code UNLOADABLE} if there is none. */
-  static Path find(Manifest manifest, Path directory, String suffix) throws InferenceException {
+  public static Path find(Manifest manifest, Path directory, String suffix)
+      throws InferenceException {
     for (Manifest.File file : manifest.files()) {
       if (file.name().endsWith(suffix)) {
         Path path = directory.toAbsolutePath().resolve(file.name());

@@ -127,11 +127,12 @@ public final class OnnxBackend implements Backend {
         requireDeclared("input", manifest.inputs(), inputs);
         requireDeclared("output", manifest.outputs(), session.getOutputInfo());
         double layerBytes = OnnxLayers.bytesPerPixel(manifest.inputs(), file);
+        String precision = OnnxPrecision.of(manifest, file);
         good = true;
         OnnxThreads pool =
             api == null ? null : new OnnxThreads(api, session, threadsPerCall, unclaimedCores);
         return new OnnxModel(
-            started, session, pool, inputs, manifest, device, provider, layerBytes);
+            started, session, pool, inputs, manifest, device, provider, layerBytes, precision);
       } finally {
         if (!good) {
           session.close();

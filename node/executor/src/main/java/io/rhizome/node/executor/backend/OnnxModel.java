@@ -11,6 +11,7 @@ import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.TensorInfo;
 import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.ModelRuntime;
 import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
@@ -26,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,7 @@ final class OnnxModel implements LoadedModel {
   private final OrtSession session;
   private final @Nullable OnnxThreads threads;
   private final Device device;
+  private final ModelRuntime runtime;
   private final double layerBytesPerPixel;
   private final ExecutionProvider provider;
   private final ArenaShrinking shrinking = new ArenaShrinking();
@@ -61,7 +64,9 @@ final class OnnxModel implements LoadedModel {
       Manifest manifest,
       Device device,
       ExecutionProvider provider,
-      double layerBytesPerPixel) {
+      double layerBytesPerPixel,
+      String precision) {
+    this.runtime = new ModelRuntime("ONNX Runtime " + environment.getVersion(), precision, "");
     this.layerBytesPerPixel = layerBytesPerPixel;
     this.provider = provider;
     this.device = device;
@@ -72,6 +77,11 @@ final class OnnxModel implements LoadedModel {
     for (TensorSpec output : manifest.outputs()) {
       outputs.add(output.name());
     }
+  }
+
+  @Override
+  public Optional<ModelRuntime> runtime() {
+    return Optional.of(runtime);
   }
 
   @Override

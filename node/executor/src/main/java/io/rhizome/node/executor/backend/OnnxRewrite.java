@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Copies an ONNX file without two defaults of the converters for scikit-learn and LightGBM:
@@ -27,8 +28,8 @@ import java.util.List;
  * <p>The file is mapped, so its weights take no heap. The field numbers are those of {@code
  * onnx.proto}. Only for files that the runtime has parsed.
  */
-final class OnnxRewrite {
-  static final int MODEL_GRAPH = 7;
+public final class OnnxRewrite {
+  public static final int MODEL_GRAPH = 7;
   static final int GRAPH_NODE = 1;
   static final int GRAPH_INITIALIZER = 5;
   static final int TENSOR_NAME = 8;
@@ -59,7 +60,7 @@ final class OnnxRewrite {
       HostSystem.WINDOWS ? "en-US" : HostSystem.MAC ? "en_US.UTF-8" : "C.UTF-8";
 
   /** A protobuf field: all its bytes, and those after its tag and length. */
-  record Field(int number, ByteBuffer whole, ByteBuffer content) {}
+  public record Field(int number, ByteBuffer whole, ByteBuffer content) {}
 
   private OnnxRewrite() {}
 
@@ -147,7 +148,7 @@ final class OnnxRewrite {
   }
 
   /** Follows field numbers into a message. Returns no bytes if a field is absent. */
-  static ByteBuffer child(ByteBuffer message, int... path) {
+  public static ByteBuffer child(ByteBuffer message, int... path) {
     ByteBuffer found = message;
     for (int number : path) {
       found =
@@ -160,7 +161,7 @@ final class OnnxRewrite {
     return found;
   }
 
-  static List<Field> fields(ByteBuffer message) {
+  public static List<Field> fields(ByteBuffer message) {
     List<Field> fields = new ArrayList<>();
     ByteBuffer rest = message.slice();
     while (rest.hasRemaining()) {
@@ -184,6 +185,11 @@ final class OnnxRewrite {
     return fields;
   }
 
+  /** Returns the values of an integer field, whether they are packed or not. */
+  public static List<Long> integers(ByteBuffer message, int number) {
+    return OptionalInputs.varints(fields(message), Set.of(number));
+  }
+
   static long readVarint(ByteBuffer bytes) {
     long value = 0;
     for (int shift = 0; ; shift += 7) {
@@ -195,15 +201,15 @@ final class OnnxRewrite {
     }
   }
 
-  static ByteBuffer number(int number, long value) {
+  public static ByteBuffer number(int number, long value) {
     return header(number, VARINT, value);
   }
 
-  static List<ByteBuffer> text(int number, String text) {
+  public static List<ByteBuffer> text(int number, String text) {
     return message(number, List.of(utf8(text)));
   }
 
-  static List<ByteBuffer> message(int number, List<ByteBuffer> content) {
+  public static List<ByteBuffer> message(int number, List<ByteBuffer> content) {
     List<ByteBuffer> pieces = new ArrayList<>();
     pieces.add(header(number, DELIMITED, content.stream().mapToLong(ByteBuffer::remaining).sum()));
     pieces.addAll(content);

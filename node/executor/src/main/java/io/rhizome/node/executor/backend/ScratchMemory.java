@@ -11,7 +11,7 @@ import java.util.List;
  * Thread-local native memory for a call's inputs. libtorch uses input buffers in place and some
  * models modify them, so models get aligned copies of the caller's bytes.
  */
-final class ScratchMemory {
+public final class ScratchMemory {
   private static final int ALIGNMENT = 64;
   private static final int KEPT_BYTES = 8 << 20;
 
@@ -21,7 +21,7 @@ final class ScratchMemory {
   private ScratchMemory() {}
 
   /** Little-endian direct copies of the tensors' bytes, valid until this thread's next call. */
-  static List<ByteBuffer> copies(List<Tensor> tensors) {
+  public static List<ByteBuffer> copies(List<Tensor> tensors) {
     long bytes = ALIGNMENT;
     for (Tensor tensor : tensors) {
       bytes += padded(tensor.data().remaining());

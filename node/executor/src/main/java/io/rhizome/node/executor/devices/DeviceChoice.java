@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.devices;
 
-import io.rhizome.node.executor.devices.Gpu.Kind;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +109,7 @@ public record DeviceChoice(@Nullable Device device) {
   }
 
   private static Placement placeFreely(List<Candidate> all, long neededBytes, boolean spreads) {
-    List<Candidate> real = all.stream().filter(each -> each.gpu().kind() != Kind.SOFTWARE).toList();
+    List<Candidate> real = all.stream().filter(each -> each.gpu().isAutomatic()).toList();
     List<Candidate> usable = real.stream().filter(each -> each.obstacle().isEmpty()).toList();
     if (usable.isEmpty()) {
       return real.isEmpty()

@@ -36,11 +36,20 @@ public record Gpu(
    * @param cuda true if CUDA has the GPU, under the same number as the node
    * @param webGpu true if ONNX Runtime's WebGPU provider runs on it
    * @param llamaDevice llama.cpp's name for it, such as {@code Vulkan0}; empty if it has none
+   * @param openVinoDevice OpenVINO's name for it, such as {@code NPU}; empty if it has none
    */
-  public record Access(boolean cuda, boolean webGpu, String llamaDevice) {
+  public record Access(boolean cuda, boolean webGpu, String llamaDevice, String openVinoDevice) {
     public static final Access NONE = new Access(false, false, "");
     public static final Access CUDA = new Access(true, false, "");
     public static final Access WEBGPU = new Access(false, true, "");
+
+    public Access(boolean cuda, boolean webGpu, String llamaDevice) {
+      this(cuda, webGpu, llamaDevice, "");
+    }
+
+    public static Access ofOpenVino(String device) {
+      return new Access(false, false, "", device);
+    }
 
     Access or(Access other) {
       return new Access(
@@ -62,6 +71,18 @@ public record Gpu(
   /** Returns whether its models count against main memory. */
   public boolean sharesMemory() {
     return kind != Kind.DISCRETE;
+  }
+
+  /** Returns whether OpenVINO lists it. Such an entry stands beside other runtimes' of that GPU. */
+  public boolean isOfOpenVino() {
+    return !access.openVinoDevice().isEmpty();
+  }
+
+  /**
+   * Returns whether {@code auto} may choose it. OpenVINO's devices have not run on real hardware.
+   */
+  public boolean isAutomatic() {
+    return kind != Kind.SOFTWARE && !isOfOpenVino();
   }
 
   public Vendor vendor() {

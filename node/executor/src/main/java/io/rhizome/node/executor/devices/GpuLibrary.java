@@ -16,6 +16,10 @@ public enum GpuLibrary {
   ONNX_CUDA("onnxruntime-cuda-1.29.0", "ONNX Runtime 1.29.0 for CUDA"),
   PYTORCH_CUDA("pytorch-cuda-2.7.1", "PyTorch 2.7.1 for CUDA"),
   ONNX_WEBGPU("onnxruntime-webgpu-0.4.0", "ONNX Runtime's WebGPU provider 0.4.0"),
+  /**
+   * With the plug-ins for Intel's devices. An installation has it without them, beside its jars.
+   */
+  OPENVINO("openvino-2026.5.1", "OpenVINO 2026.5.1"),
   LLAMA("llama.cpp-9222", "llama.cpp 9222 for Vulkan");
 
   private final String directory;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Joins the lists of drivers and runtimes into one list with an entry for each GPU. Pure.
@@ -28,7 +29,7 @@ final class GpuMerge {
   static List<Gpu> merge(List<Gpu> ofDrivers, List<Gpu> ofRuntimes, boolean onlyListedNvidia) {
     List<Gpu> gpus = new ArrayList<>(ofDrivers);
     Set<String> taken = new HashSet<>();
-    for (Gpu listed : ofRuntimes) {
+    for (Gpu listed : ofRuntimes.stream().filter(gpu -> !gpu.isOfOpenVino()).toList()) {
       // One build of llama.cpp may list a card twice, as CUDA0 and as Vulkan0.
       String api = listed.access().llamaDevice().replaceAll("\\d+$", "") + ":";
       Optional<Integer> match =
@@ -44,7 +45,10 @@ final class GpuMerge {
         gpus.add(listed);
       }
     }
-    return keepOneWebGpuAdapter(gpus);
+    // OpenVINO's entries stay apart, so that a device's number also chooses the runtime.
+    return Stream.concat(
+            keepOneWebGpuAdapter(gpus).stream(), ofRuntimes.stream().filter(Gpu::isOfOpenVino))
+        .toList();
   }
 
   private static boolean mayBeSame(Gpu known, Gpu listed) {

@@ -25,8 +25,8 @@ public final class GpuMonitor implements AutoCloseable {
 
   /** CUDA's GPUs keep their numbers. Other cards come next, so an integrated GPU displaces none. */
   private static final Comparator<Gpu> NUMBERING =
-      Comparator.comparingInt(
-          gpu -> gpu.access().cuda() ? -1 : gpu.kind().compareTo(Kind.DISCRETE));
+      Comparator.comparing(Gpu::isOfOpenVino)
+          .thenComparingInt(gpu -> gpu.access().cuda() ? -1 : gpu.kind().compareTo(Kind.DISCRETE));
 
   /**
    * The sources of a machine.

@@ -35,6 +35,9 @@ final class RequestCalls implements ModelCalls {
   private final StopSignal stop;
   private final RunClock clock;
 
+  /** True if the request has the model's own tensors. Set before its parts start. */
+  private boolean raw;
+
   RequestCalls(ResidentModel resident, WorkingMemory memory, StopSignal stop, RunClock clock) {
     this.clock = clock;
     this.resident = resident;
@@ -45,6 +48,11 @@ final class RequestCalls implements ModelCalls {
   @Override
   public boolean ignoresPadding() {
     return resident.ignoresPadding();
+  }
+
+  @Override
+  public int paddedLength(int tokens) {
+    return ignoresPadding() ? resident.model().paddedLength(tokens) : tokens;
   }
 
   @Override
@@ -71,7 +79,7 @@ final class RequestCalls implements ModelCalls {
   private List<Tensor> callTimed(List<Tensor> inputs) throws InferenceException {
     clock.addCalls(1);
     try {
-      return resident.call(inputs, stop);
+      return resident.call(inputs, stop, raw);
     } finally {
       clock.addCalls(-1);
     }
@@ -116,6 +124,7 @@ final class RequestCalls implements ModelCalls {
 
   /** Runs a request with the model's own tensors, in parts if that is allowed. */
   List<Tensor> runTensors(List<Tensor> inputs) throws InferenceException {
+    raw = true;
     if (!hasIndependentRows()) {
       return run(inputs);
     }

@@ -47,6 +47,14 @@ final class ResidentModel {
     this.device = device;
   }
 
+  /** Returns a view for trials, in which another model computes. It must not be closed. */
+  ResidentModel withModel(LoadedModel other) {
+    ResidentModel view = new ResidentModel(manifest, steps, other, inline, device, memory);
+    view.batching = batching;
+    view.ignoresPadding = ignoresPadding;
+    return view;
+  }
+
   Manifest manifest() {
     return manifest;
   }
@@ -131,10 +139,15 @@ final class ResidentModel {
 
   /** Calls the model once with its own tensors, and validates its outputs. */
   List<Tensor> call(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    return call(inputs, stop, false);
+  }
+
+  /** Does the same; {@code raw} is true if the tensors come from a client. */
+  List<Tensor> call(List<Tensor> inputs, StopSignal stop, boolean raw) throws InferenceException {
     stop.check();
     Reshapes reshapes = steps.reshapes();
     List<Tensor> all = steps.optionalInputs().complete(reshapes.toModel(inputs));
-    List<Tensor> outputs = reshapes.fromModel(model.run(all, stop));
+    List<Tensor> outputs = reshapes.fromModel(raw ? model.runRaw(all, stop) : model.run(all, stop));
     String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
     if (mismatch != null) {
       throw new InferenceException(

@@ -2,11 +2,13 @@
 package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.ModelRuntime;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.store.TensorSpec;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,6 +57,11 @@ record WatchedGpuModel(LoadedModel model, Consumer<String> onLoss) implements Lo
   @Override
   public List<Long> exampleShape(TensorSpec input, long batch, long size) {
     return model.exampleShape(input, batch, size);
+  }
+
+  @Override
+  public Optional<ModelRuntime> runtime() {
+    return model.runtime();
   }
 
   @Override

@@ -50,6 +50,11 @@ public interface ModelCalls {
     return false;
   }
 
+  /** Returns the length to which a call pads its texts, if the longest has that many tokens. */
+  default int paddedLength(int tokens) {
+    return tokens;
+  }
+
   /** Fails if the request is cancelled or its deadline has passed. Call it between slow steps. */
   default void requireWanted() throws InferenceException {}
 }

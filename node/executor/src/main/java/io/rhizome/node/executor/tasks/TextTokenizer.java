@@ -364,8 +364,12 @@ final class TextTokenizer implements AutoCloseable {
 
   /** The model's inputs for a batch. */
   List<Tensor> tensors(List<Tokens> batch) {
-    int longest = batch.stream().mapToInt(Tokens::count).max().orElse(0);
-    return Tokens.tensors(batch, inputs, longest, layout);
+    return tensors(batch, batch.stream().mapToInt(Tokens::count).max().orElse(0));
+  }
+
+  /** The same with each text padded to that length, unless the model declares its own. */
+  List<Tensor> tensors(List<Tokens> batch, int length) {
+    return Tokens.tensors(batch, inputs, length, layout);
   }
 
   /** Reads the side of a text that truncation keeps. */

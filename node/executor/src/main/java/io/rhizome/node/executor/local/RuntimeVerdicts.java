@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.local;
+
+import io.rhizome.store.Digest;
+import io.rhizome.store.DurableFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The results of {@link RuntimeTrial}s, in one small file each. A file that is lost or damaged only
+ * causes another trial. Blocks.
+ *
+ * @param wallMillis the time of day
+ */
+record RuntimeVerdicts(Path directory, LongSupplier wallMillis) {
+  /** A busy machine or a power cut may have decided these outcomes, so they are tried again. */
+  static final long RETRY_MILLIS = TimeUnit.DAYS.toMillis(7);
+
+  private static final int MAX_FILES = 1_024;
+  private static final String SUFFIX = ".verdict";
+
+  enum Outcome {
+    /** The trial has begun. If a later start finds this, the process ended during the trial. */
+    BEGUN,
+    SLOWER,
+    /** The second runtime fails, or gives other answers. */
+    WRONG,
+    FP32,
+    BF16
+  }
+
+  /** An outcome, and its reason in one line for the operator. */
+  record Verdict(Outcome outcome, String reason) {
+    boolean choosesSecond() {
+      return outcome == Outcome.FP32 || outcome == Outcome.BF16;
+    }
+  }
+
+  Optional<Verdict> read(Digest key) {
+    try {
+      List<String> lines = Files.readAllLines(fileOf(key));
+      Outcome outcome = Outcome.valueOf(lines.get(0));
+      boolean expires = outcome == Outcome.BEGUN || outcome == Outcome.SLOWER;
+      long age = Math.abs(wallMillis.getAsLong() - Long.parseLong(lines.get(1)));
+      return expires && age > RETRY_MILLIS
+          ? Optional.empty()
+          : Optional.of(new Verdict(outcome, lines.get(2)));
+    } catch (IOException | RuntimeException absentOrDamaged) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns when the verdict is on disk. */
+  void write(Digest key, Verdict verdict) throws IOException {
+    Files.createDirectories(directory);
+    String text =
+        "%s\n%d\n%s\n".formatted(verdict.outcome(), wallMillis.getAsLong(), verdict.reason());
+    DurableFiles.replace(fileOf(key), text.getBytes(StandardCharsets.UTF_8));
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path old :
+          files
+              .filter(file -> file.toString().endsWith(SUFFIX) && !file.equals(fileOf(key)))
+              .sorted(Comparator.comparingLong(file -> -file.toFile().lastModified()))
+              .skip(MAX_FILES - 1)
+              .toList()) {
+        Files.deleteIfExists(old);
+      }
+    }
+  }
+
+  void delete(Digest key) throws IOException {
+    Files.deleteIfExists(fileOf(key));
+  }
+
+  private Path fileOf(Digest key) {
+    return directory.resolve(key.shortName() + SUFFIX);
+  }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.openvino;
+
+import io.rhizome.node.executor.BatchRows;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.JoinedOutputs;
+import io.rhizome.node.executor.RequestLimits;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.backend.CallThreads;
+import io.rhizome.node.executor.backend.NativeMemory;
+import io.rhizome.node.executor.backend.SecondRuntime;
+import io.rhizome.store.Manifest;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model that OpenVINO runs on the CPU.
+ *
+ * <p>A compiled model fixes its threads. One that uses all cores runs one call at a time, and a
+ * crowd loses a third to its threads' waiting for each other. One with a stream for each core makes
+ * a lone call take half as long again. So this class compiles both, and each call chooses.
+ *
+ * <p>A lone call computes on the calling thread, without a handoff. A call in a crowd goes to a
+ * stream's own thread, because OpenVINO ties each calling thread to one stream, even a busy one.
+ */
+final class CpuModel implements SecondRuntime.Candidate {
+  /** Each stream has buffers and generated code of its own. With more cores, each gets several. */
+  static final int MAX_STREAMS = 16;
+
+  /** Bounds the generated code of a stream. It suffices for all padded lengths of a text. */
+  private static final String CACHED_KERNELS = "512";
+
+  private final long core;
+  private final Manifest manifest;
+  private final SecondRuntime.Settings settings;
+  private final int threadsPerCall;
+  private final CompiledModel forCrowd;
+
+  /** Only one call at a time may use all cores; shared by all models. */
+  private final Semaphore allCores;
+
+  /** The {@code ov_model_t}; 0 once the model is complete. */
+  private long graph;
+
+  private volatile @Nullable CompiledModel forLoneCall;
+
+  /** Takes ownership of the graph, even if it fails. */
+  CpuModel(
+      long core,
+      long graph,
+      Manifest manifest,
+      SecondRuntime.Settings settings,
+      int cores,
+      Semaphore allCores)
+      throws InferenceException {
+    this.core = core;
+    this.graph = graph;
+    this.manifest = manifest;
+    this.settings = settings;
+    this.allCores = allCores;
+    this.threadsPerCall = CallThreads.forWorkers(cores);
+    try {
+      this.forCrowd = compile(Math.min(cores, MAX_STREAMS), cores);
+    } catch (InferenceException e) {
+      OpenVinoApi.modelFree(graph);
+      throw e;
+    }
+  }
+
+  private CompiledModel compile(int streams, int threads) throws InferenceException {
+    return CompiledModel.compile(
+        core,
+        graph,
+        manifest,
+        "CPU",
+        Map.of(
+            "INFERENCE_PRECISION_HINT",
+            settings.bfloat16() ? "bf16" : "f32",
+            "NUM_STREAMS",
+            Integer.toString(streams),
+            "INFERENCE_NUM_THREADS",
+            Integer.toString(threads),
+            // The node counts each hardware thread as a core, and shares them with other work.
+            "ENABLE_HYPER_THREADING",
+            "YES",
+            "ENABLE_CPU_PINNING",
+            "NO",
+            // By default, OpenVINO would round the inputs of some products to 8 bits.
+            "DYNAMIC_QUANTIZATION_GROUP_SIZE",
+            "0",
+            "CPU_RUNTIME_CACHE_CAPACITY",
+            CACHED_KERNELS));
+  }
+
+  @Override
+  public void complete() throws InferenceException {
+    if (threadsPerCall > 1) {
+      forLoneCall = compile(1, threadsPerCall);
+    }
+    freeGraph();
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    return run(inputs, StopSignal.never());
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    CompiledModel lone = forLoneCall;
+    if (lone == null
+        || CallThreads.forCaller() < Math.max(2, threadsPerCall / 2)
+        || !allCores.tryAcquire()) {
+      return runRows(forCrowd, false, inputs, stop);
+    }
+    try {
+      return runRows(lone, true, inputs, stop);
+    } finally {
+      allCores.release();
+    }
+  }
+
+  @Override
+  public List<Tensor> runOnAllCores(List<Tensor> inputs) throws InferenceException {
+    CompiledModel lone = forLoneCall;
+    return lone == null ? run(inputs) : runRows(lone, true, inputs, StopSignal.never());
+  }
+
+  private List<Tensor> runRows(
+      CompiledModel model, boolean onCaller, List<Tensor> inputs, StopSignal stop)
+      throws InferenceException {
+    if (!settings.singleRows() || BatchRows.count(inputs) == 1) {
+      return model.run(inputs, stop, onCaller);
+    }
+    List<List<Tensor>> rows = BatchRows.parts(inputs, 1);
+    JoinedOutputs joined = new JoinedOutputs(rows.size(), RequestLimits.MAX_OUTPUT_BYTES);
+    for (int i = 0; i < rows.size(); i++) {
+      joined.add(i, 1, model.run(rows.get(i), stop, onCaller));
+    }
+    if (!joined.isJoinable()) {
+      throw new InferenceException(Code.MODEL_FAILED, "the outputs of single rows differ in shape");
+    }
+    return joined.join();
+  }
+
+  /**
+   * Each new length costs about 5 ms and 0.7 MiB of generated code. Steps of 4 to 32 tokens leave
+   * 30 lengths up to 512.
+   */
+  @Override
+  public int paddedLength(int tokens) {
+    int step = tokens <= 16 ? 4 : tokens <= 64 ? 8 : tokens <= 256 ? 16 : 32;
+    return (tokens + step - 1) / step * step;
+  }
+
+  private void freeGraph() {
+    if (graph != 0) {
+      OpenVinoApi.modelFree(graph);
+      graph = 0;
+    }
+  }
+
+  @Override
+  public void close() {
+    CompiledModel lone = forLoneCall;
+    if (lone != null) {
+      lone.close();
+    }
+    forCrowd.close();
+    freeGraph();
+    NativeMemory.trim();
+  }
+}
