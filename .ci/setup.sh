@@ -119,6 +119,7 @@ install_clients_and_engines() {
   python3 -m venv "$work/tables"
   "$work/tables/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     -r node/cli/src/main/resources/convert/tables.txt
+  deploy/add-openvino "$work/openvino" # The tests of node/executor run before the build adds it to the distribution.
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
@@ -150,6 +151,7 @@ begin_preparing() {
   export RHIZOME_GYMNASIUM_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
   export RHIZOME_REAL_ENGINES="$work/engines"
+  export RHIZOME_OPENVINO_LIB="$work/openvino/lib"
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"
   export RHIZOME_PLAYWRIGHT_NODE_PATH="$work/npm/node_modules"
   set -m # a process group of its own, which can be stopped as a whole

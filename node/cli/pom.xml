@@ -252,6 +252,16 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>openvino</id>
+            <phase>${class.list.phase}</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/../../deploy/add-openvino</executable>
+            </configuration>
+          </execution>
+          <execution>
             <id>class-list</id>
             <phase>${class.list.phase}</phase>
             <goals>
