@@ -37,14 +37,16 @@ import picocli.CommandLine.Spec;
       "Says first what it will fetch. Checks each file against a digest of this release."
     })
 final class GpuSetupCommand implements Callable<Integer> {
+  private static final String INTEL = "intel";
+
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin GpuOptions options = new GpuOptions();
 
   @Option(
       names = "--for",
-      paramLabel = "cuda|any",
+      paramLabel = "cuda|intel|any",
       description =
-          "Take NVIDIA's libraries, or the small ones for any GPU, whatever this machine has.")
+          "Take NVIDIA's libraries, OpenVINO for Intel's GPUs and NPUs, or the small ones for any GPU, whatever this machine has.")
   @Nullable String target;
 
   @Option(
@@ -76,8 +78,8 @@ final class GpuSetupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (target != null && !List.of("cuda", "any").contains(target)) {
-      throw new IllegalArgumentException("--for is '" + target + "'; give cuda or any");
+    if (target != null && !List.of("cuda", INTEL, "any").contains(target)) {
+      throw new IllegalArgumentException("--for is '" + target + "'; give cuda, intel or any");
     }
     if (save == null ? platform != null : from != null) {
       throw new IllegalArgumentException("--platform needs --save, and --from excludes it");
@@ -100,7 +102,8 @@ final class GpuSetupCommand implements Callable<Integer> {
     if (dryRun) {
       return 0;
     }
-    if (gpus.isEmpty() && target != null) {
+    // Only OpenVINO lists an NPU.
+    if (gpus.isEmpty() && target != null && !target.equals(INTEL)) {
       out()
           .println(
               "no driver shows a GPU, so no check ran; run `rhizome gpu check`, and restart the node");
@@ -113,7 +116,10 @@ final class GpuSetupCommand implements Callable<Integer> {
                 unit ->
                     "the service may now use GPUs; run: systemctl daemon-reload && systemctl restart "
                         + unit)
-            .orElse("restart the node, and its models use the GPU");
+            .orElse(
+                INTEL.equals(target)
+                    ? "restart the node, and load a model there with --device gpu:N"
+                    : "restart the node, and its models use the GPU");
     if (!new MachineTrial(config, options.formats(), null).print(out())) {
       return ExitStatus.FAILED;
     }
@@ -135,7 +141,7 @@ final class GpuSetupCommand implements Callable<Integer> {
     if (gpus.isEmpty() && target == null && !HostSystem.WINDOWS) {
       throw new ConfigException(
           "no driver shows a GPU here; install the driver, or pass the device into the container."
-              + " For another machine, or another maker's GPU, give --for cuda or --for any");
+              + " For another machine, or another maker's GPU, give --for cuda or --for any; for an NPU, --for intel");
     }
     return gpus;
   }
@@ -164,9 +170,11 @@ final class GpuSetupCommand implements Callable<Integer> {
         target == null && save == null ? CudaSupport.read(System.getenv()) : CudaSupport.UNKNOWN;
     String system = HostSystem.WINDOWS ? "windows" : HostSystem.MAC ? "macos" : "linux";
     String own = system + (HostSystem.ARM ? "-aarch64" : "-x86_64");
-    SetupPlan plan =
-        SetupPlan.of(
-            Download.pinned(), Objects.requireNonNullElse(platform, own), cuda, support, formats);
+    String chosen = Objects.requireNonNullElse(platform, own);
+    SetupPlan plan = SetupPlan.of(Download.pinned(), chosen, cuda, support, formats);
+    if (INTEL.equals(target) && formats.contains("onnx")) {
+      plan = plan.withOpenVino(Download.pinned(), chosen);
+    }
     plan.notes().forEach(out()::println);
     return plan;
   }
@@ -183,7 +191,7 @@ final class GpuSetupCommand implements Callable<Integer> {
                   .formatted(
                       files.size(),
                       folder,
-                      cuda ? "cuda" : "any",
+                      Objects.requireNonNullElse(target, cuda ? "cuda" : "any"),
                       String.join(",", options.formats())));
     }
     return 0;
@@ -240,7 +248,10 @@ final class GpuSetupCommand implements Callable<Integer> {
       out().println("  %-38s %s".formatted(library.title(), state));
       totalBytes += isWanted ? bytes : 0;
       // conda's packages are compressed more strongly than wheels and jars.
-      unpackedBytes += isWanted ? bytes * (library == GpuLibrary.LLAMA ? 5 : 2) : 0;
+      unpackedBytes +=
+          isWanted
+              ? bytes * (library == GpuLibrary.LLAMA ? 5 : library == GpuLibrary.OPENVINO ? 3 : 2)
+              : 0;
     }
     if (totalBytes > 0) {
       out()

@@ -38,11 +38,11 @@ record LibraryStore(Path directory) {
   private static final Pattern UNUSED =
       Pattern.compile(
           "win-x64|nvblas|cufftw|cufile_rdma|cusolverMg|checkpoint|nvperf|pcsampling|tensorrt"
-              + "|libshm|torch_python");
+              + "|libshm|torch_python|tbbmalloc_proxy|(tensorflow|lite|paddle|pytorch|jax|gguf)_frontend");
 
   /** Matches the directory of a library of any release. */
   private static final Pattern OF_ANY_RELEASE =
-      Pattern.compile("(cuda|onnxruntime-\\w+|pytorch-cuda|llama\\.cpp)-[\\d.]+");
+      Pattern.compile("(cuda|onnxruntime-\\w+|openvino|pytorch-cuda|llama\\.cpp)-[\\d.]+");
 
   private interface Filling {
     void fill(Path draft) throws IOException, InterruptedException;

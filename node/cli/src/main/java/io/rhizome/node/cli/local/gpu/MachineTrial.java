@@ -65,6 +65,10 @@ public record MachineTrial(
       out.println(
           "a GPU needs its driver: NVIDIA's, or for others on Linux the packages mesa-vulkan-drivers"
               + " and libvulkan1, and a user in the groups render and video");
+      if (GpuLibrary.OPENVINO.find(config.gpuLibraries()).isPresent()) {
+        out.println(
+            "OpenVINO needs the package intel-opencl-icd for a GPU, and Intel's Level Zero driver for an NPU");
+      }
     }
     return passed;
   }
@@ -82,7 +86,8 @@ public record MachineTrial(
     return gpu.name()
         + switch (gpu.kind()) {
           case DISCRETE -> gpu.totalBytes() > 0 ? ", " + (gpu.totalBytes() >> 20) + " MiB" : "";
-          case INTEGRATED -> ", with shared memory";
+          case INTEGRATED ->
+              gpu.isAutomatic() ? ", with shared memory" : ", used only with --device";
           case SOFTWARE -> ", emulated on the CPU and used only with --device";
         };
   }

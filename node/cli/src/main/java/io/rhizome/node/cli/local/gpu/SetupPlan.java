@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The libraries that a machine needs. Pure.
@@ -86,6 +87,25 @@ record SetupPlan(List<Download> downloads, List<String> notes) {
     }
     return new SetupPlan(
         published.stream().filter(each -> libraries.contains(each.library())).toList(), notes);
+  }
+
+  /** Returns the plan with OpenVINO for ONNX files, in place of WebGPU. */
+  SetupPlan withOpenVino(List<Download> pinned, String platform) {
+    List<Download> openVino =
+        pinned.stream()
+            .filter(
+                each -> each.library() == GpuLibrary.OPENVINO && each.platform().equals(platform))
+            .toList();
+    if (openVino.isEmpty()) {
+      throw new IllegalArgumentException(
+          "--for intel needs the platform linux-x86_64, not " + platform + "; give --for any");
+    }
+    return new SetupPlan(
+        Stream.concat(
+                openVino.stream(),
+                downloads.stream().filter(each -> each.library() != GpuLibrary.ONNX_WEBGPU))
+            .toList(),
+        notes);
   }
 
   private static boolean has(List<Download> downloads, GpuLibrary library) {
