@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.base.text.ModelNaming;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -9,17 +11,21 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;
 import io.rhizome.v1.ExplainedHolder;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.ShowModelRequest;
+import io.rhizome.v1.ShowModelResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -100,6 +106,7 @@ public final class ExplainCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "--rows must be at least 1, not " + rows);
     }
     ExplainResponse response;
+    Optional<ShowModelResponse> runtime;
     try (NodeClient client = node.connect()) {
       if (from.isEmpty()) {
         response = ask(client);
@@ -108,14 +115,44 @@ public final class ExplainCommand implements Callable<Integer> {
           response = ask(entry);
         }
       }
+      runtime = askForRuntime(client, response);
     }
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      out.println(Json.document(Json.of(response)));
+      ObjectNode tree = Json.of(response);
+      runtime.ifPresent(
+          shown -> tree.put("runtime", shown.getRuntime()).put("precision", shown.getPrecision()));
+      out.println(Json.document(tree));
     } else {
       print(response, out);
+      runtime.ifPresent(
+          shown ->
+              out.printf(
+                  "the chosen node computes it with %s in %s%n",
+                  shown.getRuntime(), shown.getPrecision()));
     }
     return response.getChosen().isEmpty() ? ExitStatus.FAILED : 0;
+  }
+
+  /** Only the chosen node knows its runtime. The explanation holds even if it does not tell. */
+  private Optional<ShowModelResponse> askForRuntime(NodeClient client, ExplainResponse response) {
+    if (response.getChosen().isEmpty()
+        || response.getVersion() == 0
+        || !response.getContinuation().isEmpty()) {
+      return Optional.empty();
+    }
+    ShowModelRequest request =
+        ShowModelRequest.newBuilder()
+            .setName(response.getModel())
+            .setVersion(response.getVersion())
+            .build();
+    try (NodeClient chosen =
+        node.connectTo(NodeChoice.choose(client.nodes(), response.getChosen()))) {
+      return Optional.of(chosen.admin().showModel(request))
+          .filter(shown -> !shown.getRuntime().isEmpty());
+    } catch (StatusRuntimeException | ConfigException e) {
+      return Optional.empty();
+    }
   }
 
   private NodeInfo entry(NodeClient client) {

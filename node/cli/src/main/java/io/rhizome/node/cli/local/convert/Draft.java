@@ -33,6 +33,25 @@ public record Draft(Manifest manifest, SortedMap<String, Path> files) {
     return replace(filesOf(network()).keySet(), filesOf(file));
   }
 
+  /** Returns a copy with one more parameter. */
+  public Draft withParameter(String name, String value) {
+    SortedMap<String, String> parameters = new TreeMap<>(manifest.parameters());
+    parameters.put(name, value);
+    return new Draft(
+        new Manifest(
+            manifest.name(),
+            manifest.version(),
+            manifest.engine(),
+            manifest.files(),
+            manifest.inputs(),
+            manifest.outputs(),
+            parameters,
+            manifest.preprocess(),
+            manifest.postprocess(),
+            manifest.task()),
+        files);
+  }
+
   Path network() {
     return Optional.ofNullable(files.get(NETWORK)).orElseThrow();
   }

@@ -7,6 +7,8 @@ import io.rhizome.node.cli.local.convert.Original;
 import io.rhizome.node.cli.local.convert.Quantization;
 import io.rhizome.node.cli.local.convert.Samples;
 import io.rhizome.node.cli.output.Terminal;
+import io.rhizome.node.executor.ModelRuntime;
+import io.rhizome.node.models.loading.ModelFile;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -42,7 +44,7 @@ final class ConversionOptions {
       names = "--precision",
       paramLabel = "TYPE",
       description =
-          "int8 makes a network about a quarter as large, and faster on a CPU. It needs --samples, and is refused if too many answers change.")
+          "int8 makes a network about a quarter as large, and faster on a CPU. It needs --samples, and is refused if too many answers change. fp32 keeps nodes from computing with 16 bits.")
   String precision = "";
 
   boolean quantizes() {
@@ -56,9 +58,9 @@ final class ConversionOptions {
     }
     if (quantizes()) {
       Quantization.requireEnough(requiredSamples());
-    } else if (!precision.isEmpty()) {
+    } else if (!precision.isEmpty() && !precision.equalsIgnoreCase(ModelRuntime.FP32)) {
       throw new ConfigException(
-          "--precision must be int8, not '%s'; leave it out to keep the model's own"
+          "--precision must be int8 or fp32, not '%s'; leave it out to let each node choose"
               .formatted(precision));
     }
   }
@@ -91,6 +93,14 @@ final class ConversionOptions {
   /** Returns the model with the precision that the user asked for. */
   Draft applyPrecision(Draft model, WorkFolder work, PrintWriter err)
       throws IOException, InterruptedException {
+    if (precision.equalsIgnoreCase(ModelRuntime.FP32)) {
+      if (!model.manifest().engine().equals(ModelFile.ONNX)) {
+        throw new ConfigException(
+            "--precision fp32 is for models that are ONNX or are converted to it, not for the engine '%s'; leave it out"
+                .formatted(model.manifest().engine()));
+      }
+      return model.withParameter(ModelRuntime.PRECISION, ModelRuntime.FP32);
+    }
     return quantizes()
         ? new Quantization(requiredSamples(), converter(err)::quantize, err::println)
             .apply(model, work.newFolder())

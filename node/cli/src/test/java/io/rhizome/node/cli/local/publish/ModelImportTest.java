@@ -90,7 +90,7 @@ class ModelImportTest {
   void eightBitsNeedEnoughSamples() {
     Path model = MODELS.resolve("digits.onnx");
 
-    assertThat(push(model, "--precision=int4").err()).contains("must be int8, not 'int4'");
+    assertThat(push(model, "--precision=int4").err()).contains("must be int8 or fp32, not 'int4'");
     assertThat(push(model, "--precision=int8").err()).contains("pass --samples");
     assertThat(push(model, "--precision=int8", "--samples=" + MODELS.resolve("seven.png")).err())
         .contains("at least 20 samples, but --samples has 1");
