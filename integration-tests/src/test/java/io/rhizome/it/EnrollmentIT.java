@@ -180,7 +180,7 @@ final class EnrollmentIT {
   }
 
   @Test
-  void refusesToStartWithTheAdmissionsOfAnotherMesh() throws IOException, InterruptedException {
+  void refusesToStartWithTheEnrollmentsOfAnotherMesh() throws IOException, InterruptedException {
     Path other = mesh.directory().resolve("other");
     mesh.command("mesh", "init", "--nodes", "1", other.toString()).orThrow();
     Path policy = Files.createDirectories(other.resolve("node-1/policy"));
@@ -194,7 +194,7 @@ final class EnrollmentIT {
 
   /** Threat model: anyone who reaches the mesh port cannot "call anything else". */
   @Test
-  void anUnadmittedKeyMayOnlyCallTheJoinService() throws IOException, InterruptedException {
+  void anUnenrolledKeyMayOnlyCallTheJoinService() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
     mesh.command("mesh", "init", "--nodes", "1", strange.toString()).orThrow();
     KeyFile stranger = KeyFile.read(strange.resolve("node-1/identity/node.key"));

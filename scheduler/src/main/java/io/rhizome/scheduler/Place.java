@@ -2,8 +2,8 @@
 package io.rhizome.scheduler;
 
 /**
- * A node's location, taken from its admission record and its site's policy resource, never from the
- * node's own claims, except for {@code encrypted}. Unknown strings are empty.
+ * A node's location, taken from its enrollment record and its site's policy resource, never from
+ * the node's own claims, except for {@code encrypted}. Unknown strings are empty.
  *
  * @param region such as {@code eu-west}
  * @param site such as {@code plant-7}

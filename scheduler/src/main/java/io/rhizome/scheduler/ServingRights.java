@@ -3,7 +3,7 @@ package io.rhizome.scheduler;
 
 import org.jspecify.annotations.Nullable;
 
-/** The tenants and models that a node's admission lets it serve. Immutable. */
+/** The tenants and models that a node's enrollment lets it serve. Immutable. */
 public interface ServingRights {
   /**
    * Returns why the node must not get such requests, or null if it may.

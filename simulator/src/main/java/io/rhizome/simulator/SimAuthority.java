@@ -22,7 +22,7 @@ public final class SimAuthority implements RecordAuthority {
   }
 
   @Override
-  public boolean admits(NodeId sender) {
+  public boolean isEnrolled(NodeId sender) {
     return true;
   }
 

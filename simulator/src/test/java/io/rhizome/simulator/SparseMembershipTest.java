@@ -8,13 +8,13 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.paths.LinkGraph;
+import io.rhizome.gossip.swim.paths.LinkList;
+import io.rhizome.gossip.swim.paths.RelayPath;
+import io.rhizome.gossip.swim.paths.RelayPathSelector;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.gossip.swim.port.SwimEvent;
-import io.rhizome.gossip.swim.ways.LinkGraph;
-import io.rhizome.gossip.swim.ways.LinkList;
-import io.rhizome.gossip.swim.ways.Way;
-import io.rhizome.gossip.swim.ways.WayChoice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class SparseMembershipTest {
   private final Simulation simulation =
       new Simulation(Long.getLong("seed", 1), GossipConfig.defaults());
   private final List<SimNode> nodes = new ArrayList<>();
-  private final WayChoice choice = new WayChoice();
+  private final RelayPathSelector choice = new RelayPathSelector();
   private int doubts;
 
   /**
@@ -65,11 +65,11 @@ final class SparseMembershipTest {
   }
 
   private List<Integer> relaysTo(int node) {
-    Way way =
+    RelayPath relayPath =
         choice.choose(
             simulation.nowNanos(), nodes.get(0).view(), nodes.get(node).id(), any -> true);
     List<NodeId> ids = nodes.stream().map(SimNode::id).toList();
-    return way == null ? List.of() : way.relays().stream().map(ids::indexOf).toList();
+    return relayPath == null ? List.of() : relayPath.relays().stream().map(ids::indexOf).toList();
   }
 
   private void await(int seconds, BooleanSupplier condition) {

@@ -64,7 +64,7 @@ final class GossipSchedule {
 
   /**
    * Brings the next exchange forward because members are still missing. Does so only while
-   * exchanges add members, or a member that cannot be admitted would be pulled endlessly.
+   * exchanges add members, or a member that cannot be enrolled would be pulled endlessly.
    */
   void syncSoon(long now) {
     if (table.usable().churn() != churnAtLastCatchUp) {

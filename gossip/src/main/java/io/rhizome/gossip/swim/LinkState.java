@@ -8,15 +8,15 @@ import io.rhizome.gossip.swim.members.MemberTable;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.Probe;
 import io.rhizome.gossip.swim.members.RemoteSite;
+import io.rhizome.gossip.swim.paths.LinkGraph;
+import io.rhizome.gossip.swim.paths.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList.Need;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.gossip.swim.port.PacketSource;
 import io.rhizome.gossip.swim.port.SwimOutput;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnRecords;
 import io.rhizome.gossip.swim.records.SignedRecord;
-import io.rhizome.gossip.swim.ways.LinkGraph;
-import io.rhizome.gossip.swim.ways.LinkList;
-import io.rhizome.gossip.swim.ways.LinkList.Need;
-import io.rhizome.gossip.swim.ways.Way;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -45,11 +45,11 @@ final class LinkState {
   /** The interval of ticks in a sparse mesh. Each probes one neighbour. */
   private static final long TICK_NANOS = SECOND / 4;
 
-  /** The time for the lists to show a way to a member that has never answered this node. */
-  private static final long FIRST_WAY_NANOS = 20 * SECOND;
+  /** The time for the lists to show a path to a member that has never answered this node. */
+  private static final long FIRST_PATH_NANOS = 20 * SECOND;
 
   /** The time for them to show another way to a member that has lost its last. */
-  private static final long NEXT_WAY_NANOS = 4 * SECOND;
+  private static final long NEXT_PATH_NANOS = 4 * SECOND;
 
   /** The metered sites to which a node keeps bridges beside that of the {@link SiteTree}. */
   private static final int MAX_BRIDGES = 3;
@@ -62,13 +62,13 @@ final class LinkState {
   private final MemberTable table;
   private final PacketSender sender;
   private final LossCheck lossCheck;
-  private final WayDemand demand;
+  private final LinkListDemand demand;
   private final OwnLinks ownLinks;
   private final SlowLinks slowLinks;
   private final NeighbourSearch search;
   private final Flood flood;
 
-  /** The last way to each distant member. */
+  /** The last path to each distant member. */
   private final Map<Peer, Reach> reached = new LinkedHashMap<>();
 
   /** The highest need that concerns this node. */
@@ -86,19 +86,19 @@ final class LinkState {
   private long tickNanos;
   private long syncedNanos;
 
-  /** True while a new member has no way, which a lost record may explain. */
-  private boolean lacksWays;
+  /** True while a new member has no path, which a lost record may explain. */
+  private boolean lacksPaths;
 
-  /** True if no free way leads to some near member. A metered link between two others may. */
-  private boolean lacksFreeWays;
+  /** True if no free path leads to some near member. A metered link between two others may. */
+  private boolean lacksFreePaths;
 
-  /** The same for the members that are alive. No list would give a way to one that has crashed. */
-  private boolean lacksFreeWaysToLiving;
+  /** The same for the members that are alive. No list would give a path to one that has crashed. */
+  private boolean lacksFreePathsToLiving;
 
   private long heardNanos = Long.MIN_VALUE / 2;
 
-  /** A way, with the time at which the lists last showed it. */
-  private record Reach(Way way, long rttNanos, long seenNanos) {}
+  /** A path, with the time at which the lists last showed it. */
+  private record Reach(RelayPath relayPath, long rttNanos, long seenNanos) {}
 
   LinkState(
       NodeId self,
@@ -113,7 +113,7 @@ final class LinkState {
     this.table = table;
     this.sender = sender;
     lossCheck = new LossCheck(random, table, sender);
-    demand = new WayDemand(table, lossCheck);
+    demand = new LinkListDemand(table, lossCheck);
     slowLinks = new SlowLinks(sender);
     ownLinks = new OwnLinks(self, own, table, spread);
     search = new NeighbourSearch(random, table, sender, nowNanos);
@@ -155,7 +155,7 @@ final class LinkState {
     }
   }
 
-  /** See {@link WayDemand#onMissed}. */
+  /** See {@link LinkListDemand#onMissed}. */
   boolean onMissed(Probe probe) {
     return demand.onMissed(probe, heardNanos >= probe.startedNanos);
   }
@@ -178,7 +178,7 @@ final class LinkState {
   /** Returns the neighbour that leads to a distant member, or else the member itself. */
   Peer nextHop(Peer peer) {
     Reach reach = peer.isDistant() ? reached.get(peer) : null;
-    Peer relay = reach == null ? null : table.get(reach.way().relays().get(0));
+    Peer relay = reach == null ? null : table.get(reach.relayPath().relays().get(0));
     return relay == null ? peer : relay;
   }
 
@@ -197,7 +197,7 @@ final class LinkState {
    * groups.
    */
   @Nullable Peer takeSyncPartner(long now, Random random) {
-    if (reached.isEmpty() || now - syncedNanos < (lacksWays ? QUICK_SYNC_NANOS : SYNC_NANOS)) {
+    if (reached.isEmpty() || now - syncedNanos < (lacksPaths ? QUICK_SYNC_NANOS : SYNC_NANOS)) {
       return null;
     }
     syncedNanos = now;
@@ -230,7 +230,7 @@ final class LinkState {
         reached.keySet().stream()
             .filter(peer -> peer.link.isSilent() || search.awaitsAnswer(peer))
             .toList();
-    Need need = demand.review(now, relayed, slowLinks.review(), lacksFreeWaysToLiving, out);
+    Need need = demand.review(now, relayed, slowLinks.review(), lacksFreePathsToLiving, out);
     SortedMap<NodeId, LinkList> current = table.linkLists();
     Need nearby = need;
     boolean askedFromAfar = false;
@@ -247,7 +247,7 @@ final class LinkState {
       ownLinks.withdraw();
       return;
     }
-    boolean allMetered = nearby == Need.ALL || (nearby == Need.NEAR && lacksFreeWays);
+    boolean allMetered = nearby == Need.ALL || (nearby == Need.NEAR && lacksFreePaths);
     List<Peer> candidates = candidates(allMetered);
     List<Peer> neighbours = candidates.stream().filter(ownLinks::isLinked).toList();
     ownLinks.update(now, need, level.isSparse(), neighbours);
@@ -271,7 +271,7 @@ final class LinkState {
             .limit(LinkList.MAX_LINKS)
             .toList();
     bridged = allMetered ? chooseBridges(neighbours) : List.of();
-    findWays(now, out);
+    findPaths(now, out);
     search.search(now, this::isTwoLinksAway, out);
     candidates.stream()
         .filter(peer -> peer.metered && !peer.link.isNeighbour() && !peer.link.isSilent())
@@ -293,14 +293,14 @@ final class LinkState {
 
   private boolean isTwoLinksAway(Peer peer) {
     Reach reach = reached.get(peer);
-    return reach != null && reach.way().relays().size() == 1;
+    return reach != null && reach.relayPath().relays().size() == 1;
   }
 
   private void setLevel(long now, Need next, SwimOutput out) {
     if (next.isSparse() && !level.isSparse()) {
       sparseSinceNanos = now;
     } else if (level.isSparse() && !next.isSparse()) {
-      table.all().ordered().forEach(peer -> table.links().setWay(peer, null, -1, out));
+      table.all().ordered().forEach(peer -> table.links().setRelayPath(peer, null, -1, out));
       reached.clear();
       search.clear();
       watched = List.of();
@@ -363,12 +363,12 @@ final class LinkState {
     return list != null && list.need() == Need.ALL && graph.delayNanos(called.id, other.id) >= 0;
   }
 
-  private void findWays(long now, SwimOutput out) {
-    lacksWays = false;
-    LinkGraph.Tree forCalls = graph.treeFrom(self, Way.MAX_LINKS);
+  private void findPaths(long now, SwimOutput out) {
+    lacksPaths = false;
+    LinkGraph.Tree forCalls = graph.treeFrom(self, RelayPath.MAX_LINKS);
     LinkGraph.Tree whole = graph.treeFrom(self, Integer.MAX_VALUE);
-    List<Member.Status> withoutFreeWay =
-        table.usable().meteredCount() == 0 || now - sparseSinceNanos <= NEXT_WAY_NANOS
+    List<Member.Status> withoutFreePath =
+        table.usable().meteredCount() == 0 || now - sparseSinceNanos <= NEXT_PATH_NANOS
             ? List.of()
             : table.all().ordered().stream()
                 .filter(
@@ -379,38 +379,40 @@ final class LinkState {
                             && (whole.delayNanos(peer.id) < 0 || whole.isMetered(peer.id)))
                 .map(peer -> peer.status)
                 .toList();
-    lacksFreeWays = !withoutFreeWay.isEmpty();
-    lacksFreeWaysToLiving = withoutFreeWay.contains(Member.Status.ALIVE);
+    lacksFreePaths = !withoutFreePath.isEmpty();
+    lacksFreePathsToLiving = withoutFreePath.contains(Member.Status.ALIVE);
     reached
         .entrySet()
         .removeIf(
             entry ->
                 !mayBeDistant(now, entry.getKey())
-                    || now - entry.getValue().seenNanos() > NEXT_WAY_NANOS);
+                    || now - entry.getValue().seenNanos() > NEXT_PATH_NANOS);
     for (Peer peer : table.all().ordered()) {
       if (!mayBeDistant(now, peer)) {
-        table.links().setWay(peer, null, -1, out);
+        table.links().setRelayPath(peer, null, -1, out);
         continue;
       }
       LinkGraph.Tree tree = forCalls.delayNanos(peer.id) < 0 ? whole : forCalls;
-      Way way = tree.wayTo(peer.id);
-      if (way != null && !way.isDirect()) {
-        reached.put(peer, new Reach(way, tree.delayNanos(peer.id), now));
+      RelayPath relayPath = tree.relayPathTo(peer.id);
+      if (relayPath != null && !relayPath.isDirect()) {
+        reached.put(peer, new Reach(relayPath, tree.delayNanos(peer.id), now));
       }
       Reach reach = reached.get(peer);
       if (reach != null) {
-        List<NodeId> relays = reach.way().relays();
-        boolean callable = reach.seenNanos() == now && relays.size() < Way.MAX_LINKS;
+        List<NodeId> relays = reach.relayPath().relays();
+        boolean callable = reach.seenNanos() == now && relays.size() < RelayPath.MAX_LINKS;
         table
             .links()
-            .setWay(
+            .setRelayPath(
                 peer,
                 callable ? new Reachability.Via(relays.get(0)) : Reachability.NONE,
                 reach.rttNanos(),
                 out);
       } else {
-        table.links().setWay(peer, awaitsFirstWay(now, peer) ? Reachability.NONE : null, -1, out);
-        lacksWays |= peer.isDistant();
+        table
+            .links()
+            .setRelayPath(peer, awaitsFirstPath(now, peer) ? Reachability.NONE : null, -1, out);
+        lacksPaths |= peer.isDistant();
       }
     }
   }
@@ -423,10 +425,10 @@ final class LinkState {
         && (peer.suspicion == null || !peer.suspicion.isOverdue(now));
   }
 
-  private boolean awaitsFirstWay(long now, Peer peer) {
+  private boolean awaitsFirstPath(long now, Peer peer) {
     return !peer.link.hasEverAnswered()
         && peer.link.relay() == null
         && !peer.metered
-        && now - Math.max(sparseSinceNanos, peer.sinceNanos) < FIRST_WAY_NANOS;
+        && now - Math.max(sparseSinceNanos, peer.sinceNanos) < FIRST_PATH_NANOS;
   }
 }

@@ -4,10 +4,10 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.members.MemberTable;
 import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.paths.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList.Need;
 import io.rhizome.gossip.swim.records.OwnRecords;
 import io.rhizome.gossip.swim.records.SignedRecord;
-import io.rhizome.gossip.swim.ways.LinkList;
-import io.rhizome.gossip.swim.ways.LinkList.Need;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +24,7 @@ final class OwnLinks {
   /** A delay is announced again if it has changed by a quarter, and by this much more. */
   private static final long MARGIN_NANOS = 4_000_000;
 
-  /** The least time between records for changes that break no way. */
+  /** The least time between records for changes that break no path. */
   private static final long PAUSE_NANOS = 3 * SECOND;
 
   private static final long METERED_PAUSE_NANOS = 300 * SECOND;

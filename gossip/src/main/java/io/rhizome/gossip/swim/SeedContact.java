@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  *
  * <p>The driver may also name <em>leads</em>: addresses at which members that are out of contact
  * may be. They are tried like seeds, and by stream too, because a near member that answers
- * datagrams shows nothing about the way to the others. A joined node tries one in each attempt, and
- * all during the first attempts of a search.
+ * datagrams shows nothing about the path to the others. A joined node tries one in each attempt,
+ * and all during the first attempts of a search.
  *
  * <p>In a mesh with metered links, any such seed may lie across one. Only the root of the {@link
  * SiteTree} then keeps the full rate, and all other nodes together make as many attempts as one.

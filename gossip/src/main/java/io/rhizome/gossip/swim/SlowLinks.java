@@ -4,9 +4,9 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.Probe;
+import io.rhizome.gossip.swim.paths.RelayPathSelector;
 import io.rhizome.gossip.swim.port.SwimOutput;
 import io.rhizome.gossip.swim.records.Message;
-import io.rhizome.gossip.swim.ways.WayChoice;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * long, and lists of links would cost every member traffic for no gain.
  */
 final class SlowLinks {
-  /** From this round trip on, a way around a link may be clearly faster. */
+  /** From this round trip on, a path around a link may be clearly faster. */
   private static final long SLOW_NANOS = 100_000_000;
 
   private static final Backoff PAUSE_NANOS = new Backoff(4_000_000_000L, 300_000_000_000L);
@@ -63,7 +63,7 @@ final class SlowLinks {
     Predicate<Peer> nearer =
         helper ->
             helper.link.isNeighbour()
-                && helper.delay().nanos() < WayChoice.clearlyBelow(directNanos);
+                && helper.delay().nanos() < RelayPathSelector.clearlyBelow(directNanos);
     for (Peer helper : sender.partners(now, random, HELPERS, nearer)) {
       sender.to(now, helper, out).send(List.of(new Message.PingRequest(race.nonce(), peer.id)));
     }
@@ -73,7 +73,7 @@ final class SlowLinks {
     races.forEach(
         (peer, race) -> {
           if (race.nonce() == nonce
-              && now - race.startedNanos() < WayChoice.clearlyBelow(race.directNanos())) {
+              && now - race.startedNanos() < RelayPathSelector.clearlyBelow(race.directNanos())) {
             beaten.add(peer);
           }
         });

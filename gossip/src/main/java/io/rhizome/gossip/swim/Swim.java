@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link RecordVerifier} checks signatures.
  *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.
  *   <li>{@link Bridges} takes their place across metered links.
- *   <li>{@link LinkState} finds ways to the members that are out of direct reach.
+ *   <li>{@link LinkState} finds paths to the members that are out of direct reach.
  *   <li>{@link SeedContact} joins the mesh.
  *   <li>{@link RelaySelector} picks relays if this node cannot be reached directly.
  * </ul>

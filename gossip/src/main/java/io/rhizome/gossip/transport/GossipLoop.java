@@ -418,7 +418,7 @@ public final class GossipLoop implements AutoCloseable {
   }
 
   private void onOpened(PacketSource sender, PacketSeal.Opened opened, int bytes) {
-    if (!authority.admits(sender.id())) {
+    if (!authority.isEnrolled(sender.id())) {
       return;
     }
     if (opened.isGreeting()) {
@@ -468,7 +468,7 @@ public final class GossipLoop implements AutoCloseable {
     swim.onPacket(System.nanoTime(), sender, packet, out);
   }
 
-  /** Seals and sends a packet. A node that is not admitted gets none. */
+  /** Seals and sends a packet. A node that is not enrolled gets none. */
   private void send(PacketSource to, List<Message> packet) {
     Message.Ping ping = pingIn(packet);
     send(to, GossipCodec.encode(packet), ping == null ? null : ping.target());

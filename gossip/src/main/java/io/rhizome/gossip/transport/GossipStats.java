@@ -12,7 +12,7 @@ import io.rhizome.gossip.swim.port.SwimCounters;
  * @param bytesOut payload bytes sent
  * @param droppedNotSealed received but not in the sealed format
  * @param droppedIncompatible sealed by a node with no common protocol version
- * @param droppedNotAuthentic sealed with another key or by a node that is not admitted, or altered
+ * @param droppedNotAuthentic sealed with another key or by a node that is not enrolled, or altered
  * @param droppedReplayed seen before, or too old to tell
  * @param droppedMalformed sealed by a member, but not understood
  * @param droppedUnsent not sent: the name did not resolve, or the socket would not take it

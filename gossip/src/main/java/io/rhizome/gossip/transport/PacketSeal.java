@@ -109,7 +109,7 @@ public final class PacketSeal {
 
   /**
    * Seals at most {@link Message#PACKET_BYTES} bytes for one node. Returns null if that is not
-   * admitted.
+   * enrolled.
    */
   public byte @Nullable [] seal(NodeId to, byte[] content) {
     SecretKeySpec key = pairs.to(to);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * secret, with label and name of the mesh as salt, and the sender, the receiver and the sender's
  * random bytes as info. The two directions have different keys, so a packet cannot be reflected.
  *
- * <p>Keeps the secrets of the most recently used nodes. A node that is no longer admitted has no
+ * <p>Keeps the secrets of the most recently used nodes. A node that is no longer enrolled has no
  * key. Not thread-safe.
  */
 final class PairKeys {
@@ -27,7 +27,7 @@ final class PairKeys {
 
   /**
    * Bounds the agreements for packets that are not yet known to be authentic, to about a third of
-   * the gossip thread. A stranger can cause only one for each admitted node.
+   * the gossip thread. A stranger can cause only one for each enrolled node.
    */
   static final int MAX_ASKED_PER_SECOND = 256;
 
@@ -61,17 +61,17 @@ final class PairKeys {
     this.boot = boot.clone();
   }
 
-  /** Returns the key of this process's packets to a node; null if that is not admitted. */
+  /** Returns the key of this process's packets to a node; null if that is not enrolled. */
   @Nullable SecretKeySpec to(NodeId receiver) {
-    Pair pair = authority.admits(receiver) ? pair(receiver) : null;
+    Pair pair = authority.isEnrolled(receiver) ? pair(receiver) : null;
     return pair == null ? null : pair.outbound;
   }
 
   /**
-   * True if the claimed sender of a packet is admitted, and its secret is at hand or affordable.
+   * True if the claimed sender of a packet is enrolled, and its secret is at hand or affordable.
    */
   boolean isAvailable(long nowNanos, NodeId claimed) {
-    if (!authority.admits(claimed)) {
+    if (!authority.isEnrolled(claimed)) {
       return false;
     }
     if (pairs.containsKey(claimed)) {

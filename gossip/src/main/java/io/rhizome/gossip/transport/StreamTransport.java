@@ -51,7 +51,7 @@ public interface StreamTransport {
   void send(NodeId to, Endpoint at, byte[] packet);
 
   /**
-   * Sends a packet to whichever admitted node answers at an address, over the stream that was
+   * Sends a packet to whichever enrolled node answers at an address, over the stream that was
    * dialled there before, if it is still open.
    */
   void sendToSeed(Endpoint at, byte[] packet);

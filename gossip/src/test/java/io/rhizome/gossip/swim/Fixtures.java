@@ -56,7 +56,7 @@ public final class Fixtures {
   public static RecordAuthority authority(int node) {
     return new RecordAuthority() {
       @Override
-      public boolean admits(NodeId sender) {
+      public boolean isEnrolled(NodeId sender) {
         return true;
       }
 

@@ -87,7 +87,7 @@ class SwimTest {
   }
 
   @Test
-  void rejectsAJoinWithoutAdmissionOrWithAForeignRecord() {
+  void rejectsAJoinWithoutEnrollmentOrWithAForeignRecord() {
     hear(1, new Message.Join(forged(one.alive())));
     hear(3, new Message.Join(two.alive()));
     assertThat(swim.view().members()).containsOnlyKeys(id(0));
@@ -172,7 +172,7 @@ class SwimTest {
   }
 
   /**
-   * Threat model: an admitted node cannot "get a member that responds declared dead" or "speak as
+   * Threat model: an enrolled node cannot "get a member that responds declared dead" or "speak as
    * another, in gossip either".
    */
   @Test

@@ -62,7 +62,7 @@ class GreetingsTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final Message PING = new Message.Ping(7, id(1));
 
-  private final Admissions admissions = new Admissions(1);
+  private final FakeAuthority enrollments = new FakeAuthority(1);
   private final Map<Integer, PacketSeal> seals = new HashMap<>();
   private DatagramSocket socket;
 
@@ -87,7 +87,7 @@ class GreetingsTest {
                 id(1),
                 at(port),
                 QUIET,
-                admissions,
+                enrollments,
                 1,
                 state(port),
                 List.of(),
@@ -109,7 +109,7 @@ class GreetingsTest {
   void aNodeThatHasLeftGetsNoPacket() throws Exception {
     sendAs(2, new Message.Join(alive(2, 1)));
     drain();
-    admissions.revoked.add(id(2));
+    enrollments.revoked.add(id(2));
 
     sendAs(2, PING);
     send(new Greetings(seal(2), new Random(1)).hold(List.of(PING)));
@@ -122,7 +122,7 @@ class GreetingsTest {
   /** Threat model: a node that has left cannot "read new gossip", also at the address of a seed. */
   @Test
   void aSeedThatHasLeftGetsOnlyAGreeting() throws Exception {
-    admissions.revoked.add(id(2));
+    enrollments.revoked.add(id(2));
     byte[] greeting = greet();
     assertThat(requireNonNull(seal(2).open(0, greeting)).isGreeting()).isTrue();
 

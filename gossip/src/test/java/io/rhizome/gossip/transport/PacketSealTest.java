@@ -150,7 +150,7 @@ class PacketSealTest {
     }
   }
 
-  /** Threat model: an admitted node cannot "speak as another, in gossip either". */
+  /** Threat model: an enrolled node cannot "speak as another, in gossip either". */
   @Test
   void aThirdMemberCannotSealInTheSendersName() {
     PacketSeal forger = new PacketSeal("", Fixtures.id(1), filled(16, 1), Fixtures.authority(3));
@@ -158,7 +158,7 @@ class PacketSealTest {
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
-  /** Threat model: an admitted node cannot "read the gossip between two others". */
+  /** Threat model: an enrolled node cannot "read the gossip between two others". */
   @Test
   void aThirdMemberCannotOpenAPacketAsItselfOrAsTheReceiver() {
     byte[] packet = seal(sender, CONTENT);
@@ -179,22 +179,22 @@ class PacketSealTest {
   }
 
   @Test
-  void aNodeThatIsNoLongerAdmittedHasNoKeyInEitherDirection() {
-    Admissions admissions = new Admissions(2);
-    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), admissions);
+  void aNodeThatIsNoLongerEnrolledHasNoKeyInEitherDirection() {
+    FakeAuthority enrollments = new FakeAuthority(2);
+    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), enrollments);
     assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
     assertThat(seal.seal(Fixtures.id(1), CONTENT)).isNotNull();
-    admissions.revoked.add(Fixtures.id(1));
+    enrollments.revoked.add(Fixtures.id(1));
     assertThat(seal.open(0, seal(sender, CONTENT))).isNull();
     assertThat(seal.seal(Fixtures.id(1), CONTENT)).isNull();
   }
 
   @Test
-  void forgedPacketsCostOneAgreementForEachAdmittedNodeAtALimitedRate() {
-    Admissions admissions = new Admissions(2);
-    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), admissions);
+  void forgedPacketsCostOneAgreementForEachEnrolledNodeAtALimitedRate() {
+    FakeAuthority enrollments = new FakeAuthority(2);
+    PacketSeal seal = new PacketSeal("", Fixtures.id(2), filled(16, 2), enrollments);
     assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
-    admissions.revoked.add(Fixtures.id(3));
+    enrollments.revoked.add(Fixtures.id(3));
     int nodes = PairKeys.MAX_ASKED_PER_SECOND + 50;
     byte[] forged = seal(sender, CONTENT);
     for (int second = 0; second < 3; second++) {
@@ -202,7 +202,7 @@ class PacketSealTest {
         System.arraycopy(Fixtures.id(node).bytes(), 0, forged, 3, NodeId.BYTES);
         assertThat(seal.open(second * 1_000_000_000L, forged)).isNull();
       }
-      assertThat(admissions.agreements)
+      assertThat(enrollments.agreements)
           .hasValue(second == 0 ? PairKeys.MAX_ASKED_PER_SECOND : 1 + nodes);
       assertThat(seal.open(second * 1_000_000_000L, seal(sender, CONTENT))).isNotNull();
     }
@@ -210,15 +210,15 @@ class PacketSealTest {
 
   @Test
   void keepsABoundedNumberOfSecrets() {
-    Admissions admissions = new Admissions(0);
-    PairKeys keys = new PairKeys(admissions, "", Fixtures.id(0), filled(16, 0));
+    FakeAuthority enrollments = new FakeAuthority(0);
+    PairKeys keys = new PairKeys(enrollments, "", Fixtures.id(0), filled(16, 0));
     for (int node = 1; node <= PairKeys.MAX_PAIRS + 1; node++) {
       assertThat(keys.to(Fixtures.id(node))).isNotNull();
     }
     assertThat(keys.to(Fixtures.id(2))).isNotNull();
-    assertThat(admissions.agreements).hasValue(PairKeys.MAX_PAIRS + 1);
+    assertThat(enrollments.agreements).hasValue(PairKeys.MAX_PAIRS + 1);
     assertThat(keys.to(Fixtures.id(1))).isNotNull();
-    assertThat(admissions.agreements).hasValue(PairKeys.MAX_PAIRS + 2);
+    assertThat(enrollments.agreements).hasValue(PairKeys.MAX_PAIRS + 2);
   }
 
   @Test

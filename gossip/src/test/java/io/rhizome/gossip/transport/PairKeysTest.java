@@ -20,7 +20,7 @@ class PairKeysTest {
     byte[] boot = repeat("03", 16);
     byte[] secret =
         HexFormat.of().parseHex("000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f");
-    PairKeys keys = new PairKeys(new Admissions(1), "example", sender, boot);
+    PairKeys keys = new PairKeys(new FakeAuthority(1), "example", sender, boot);
 
     assertThat(HexFormat.of().formatHex(keys.derive(secret, sender, receiver, boot).getEncoded()))
         .isEqualTo("4e882e1eaf30d03aaa894ff2d6de3b6a7031b0b5e9badfa009cbee243f5ce622");

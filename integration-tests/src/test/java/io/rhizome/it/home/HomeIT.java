@@ -126,7 +126,7 @@ final class HomeIT {
 
     String recoveryCode = threeCommandsLeadToAnAnswer();
     theLaptopSleepsAndWakesAtANewAddress();
-    theLaptopAdmitsAMachineWithoutTheDesktop(recoveryCode);
+    theLaptopEnrollsAMachineWithoutTheDesktop(recoveryCode);
 
     for (HomeMachine machine : machines) {
       hasHeardNothingOfModelFiles(machine);
@@ -190,7 +190,7 @@ final class HomeIT {
     awaitChat(laptop, DESKTOP_MODEL);
   }
 
-  private void theLaptopAdmitsAMachineWithoutTheDesktop(String recoveryCode) throws Exception {
+  private void theLaptopEnrollsAMachineWithoutTheDesktop(String recoveryCode) throws Exception {
     desktop.switchOff();
     awaitModels(third, LAPTOP_MODEL);
     awaitChat(third, LAPTOP_MODEL);

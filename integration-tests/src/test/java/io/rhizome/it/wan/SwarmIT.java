@@ -68,7 +68,7 @@ final class SwarmIT {
     assertThat(copies(b.bytesIn() - before)).as("into b, for 7 inserted bytes").isLessThan(0.5);
   }
 
-  /** Threat model: an admitted node cannot "download a model that a Route keeps from its site". */
+  /** Threat model: an enrolled node cannot "download a model that a Route keeps from its site". */
   private static void assertThatARouteKeepsAModelAtItsSite(WanMesh mesh) throws Exception {
     push(mesh, "private", new byte[0]);
 

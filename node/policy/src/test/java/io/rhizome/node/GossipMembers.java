@@ -51,7 +51,7 @@ public final class GossipMembers implements AutoCloseable {
   private final List<SwimEvent> events = new CopyOnWriteArrayList<>();
   private final EnrolledMembers enrolled;
 
-  /** Creates admitted nodes with keys in the directory. Gossip is not started. */
+  /** Creates enrolled nodes with keys in the directory. Gossip is not started. */
   public GossipMembers(Path dir, int nodes) throws IOException {
     List<Roster.Entry> entries = new ArrayList<>();
     for (int node = 0; node < nodes; node++) {

@@ -297,16 +297,16 @@ public final class Rollout {
                     .collect(Collectors.joining(", ")));
       }
     }
-    if (view.admitted() == RolloutView.UNCOUNTED) {
+    if (view.enrolled() == RolloutView.UNCOUNTED) {
       return Optional.of("requests are too few, and this leaf cannot tell how many nodes are away");
     }
-    return 2 * view.nodes().size() >= view.admitted()
+    return 2 * view.nodes().size() >= view.enrolled()
         ? Optional.empty()
         : Optional.of(
             "requests are too few, and only "
                 + view.nodes().size()
                 + " of "
-                + view.admitted()
+                + view.enrolled()
                 + " nodes are in reach");
   }
 

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * The living nodes and their copies of one model, as one node sees them.
  *
  * @param nodes includes {@code self}; in the same order on all nodes
- * @param admitted the number of nodes in the mesh, living or not
+ * @param enrolled the number of nodes in the mesh, living or not
  * @param retained the versions that other policy needs, which are never unloaded
  * @param remote the nodes behind a NAT or a metered link
  * @param givesUpModel true if {@code self} is drained, and need not keep a copy of the model
@@ -22,11 +22,11 @@ import java.util.function.Predicate;
 public record RolloutView(
     Host self,
     List<Host> nodes,
-    int admitted,
+    int enrolled,
     Set<Long> retained,
     Predicate<NodeId> remote,
     boolean givesUpModel) {
-  /** The {@code admitted} of a leaf, which does not know the size of its fleet. */
+  /** The {@code enrolled} of a leaf, which does not know the size of its fleet. */
   public static final int UNCOUNTED = Integer.MAX_VALUE;
 
   private static final int CONTACTS = 2;
@@ -34,8 +34,8 @@ public record RolloutView(
   /**
    * Creates the view of a mesh whose nodes are all well connected, for a node that is not drained.
    */
-  public RolloutView(Host self, List<Host> nodes, int admitted, Set<Long> retained) {
-    this(self, nodes, admitted, retained, node -> false, false);
+  public RolloutView(Host self, List<Host> nodes, int enrolled, Set<Long> retained) {
+    this(self, nodes, enrolled, retained, node -> false, false);
   }
 
   /**

@@ -30,19 +30,20 @@ public final class LinkTracker {
   /** Records a direct ack. */
   public void onAnswer(long now, Peer peer, PacketSource.Link link, SwimOutput out) {
     peer.link.onAnswer(now, link);
-    setWay(peer, null, -1, out);
+    setRelayPath(peer, null, -1, out);
   }
 
   /**
    * Sets what the lists of links say of a member that is no neighbour.
    *
    * @param byLists null if this node's own probes decide
-   * @param rttNanos the round trip of the way; -1 if there is none
+   * @param rttNanos the round trip of the path; -1 if there is none
    */
-  public void setWay(Peer peer, @Nullable Reachability byLists, long rttNanos, SwimOutput out) {
+  public void setRelayPath(
+      Peer peer, @Nullable Reachability byLists, long rttNanos, SwimOutput out) {
     peer.byLists = byLists;
-    if (Math.abs(rttNanos - peer.wayRttNanos) > Math.max(0, peer.wayRttNanos / 8)) {
-      peer.wayRttNanos = rttNanos;
+    if (Math.abs(rttNanos - peer.pathRttNanos) > Math.max(0, peer.pathRttNanos / 8)) {
+      peer.pathRttNanos = rttNanos;
       changes++;
     }
     publishReachability(peer, out);

@@ -3,6 +3,7 @@ package io.rhizome.gossip.swim.members;
 
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.paths.LinkList;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.MutableSwimCounters;
 import io.rhizome.gossip.swim.port.PacketSource;
@@ -16,7 +17,6 @@ import io.rhizome.gossip.swim.records.RecordFormat;
 import io.rhizome.gossip.swim.records.SignedRecord;
 import io.rhizome.gossip.swim.records.SuspectMessage;
 import io.rhizome.gossip.swim.spread.Dissemination;
-import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -253,14 +253,14 @@ public final class MemberTable {
       return null;
     }
     if (peer == null) {
-      admit(now, record, contact, out);
+      addMember(now, record, contact, out);
     } else {
       renew(now, peer, record, contact, out);
     }
     return null;
   }
 
-  private void admit(long now, SignedRecord record, Contact contact, SwimOutput out) {
+  private void addMember(long now, SignedRecord record, Contact contact, SwimOutput out) {
     if (peers.get(record.owner().prefix()) != null) {
       counters.recordsRejected++;
       return;

@@ -60,8 +60,8 @@ public final class Peer {
    */
   @Nullable Reachability byLists;
 
-  /** The round trip of the way that the lists give; -1 if they give none. */
-  long wayRttNanos = -1;
+  /** The round trip of the path that the lists give; -1 if they give none. */
+  long pathRttNanos = -1;
 
   private @Nullable LinkDelay delay;
 
@@ -175,7 +175,7 @@ public final class Peer {
   @SuppressWarnings("ReferenceEquality") // An equal value that is new only costs a new entry.
   public Member member(Interner interner) {
     Reachability reachability = status.usable() ? shownReachability : Reachability.NONE;
-    long roundTripNanos = wayRttNanos < 0 ? rttNanos : wayRttNanos;
+    long roundTripNanos = pathRttNanos < 0 ? rttNanos : pathRttNanos;
     Member last = shown;
     if (last == null
         || !records.hasState(last.state())

@@ -23,12 +23,12 @@ public final class RecordVerifier {
     this.counters = counters;
   }
 
-  /** True if an admitted owner signed the record. */
+  /** True if an enrolled owner signed the record. */
   public boolean isGenuine(SignedRecord record) {
     return counted(record.isVerifiedBy(authority));
   }
 
-  /** True if an admitted member signed the suspect message. */
+  /** True if an enrolled member signed the suspect message. */
   boolean isGenuine(SuspectMessage suspectMessage) {
     return counted(suspectMessage.isVerifiedBy(authority));
   }

@@ -5,7 +5,7 @@ package io.rhizome.gossip.swim.port;
  * Protocol counters since the start.
  *
  * @param refutations suspicions of this node that it refuted with a new incarnation
- * @param recordsRejected records with an invalid signature, unadmitted owner or malformed value
+ * @param recordsRejected records with an invalid signature, unenrolled owner or malformed value
  * @param recordsOverCap records and members dropped because of a limit
  * @param membersDied members that this node declared dead
  * @param suspicionsIgnored suspicions ignored for routing because their source has too many

@@ -17,7 +17,7 @@ public interface SwimOutput {
    */
   void send(NodeId to, Endpoint at, List<Message> packet);
 
-  /** As {@link #send}, to whichever admitted node is at an address. */
+  /** As {@link #send}, to whichever enrolled node is at an address. */
   void sendToSeed(Endpoint at, List<Message> packet);
 
   /**

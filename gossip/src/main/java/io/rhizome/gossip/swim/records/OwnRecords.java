@@ -9,7 +9,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.Coordinate;
-import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

@@ -3,8 +3,8 @@ package io.rhizome.gossip.swim.records;
 
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.paths.LinkList;
 import io.rhizome.gossip.swim.port.Interner;
-import io.rhizome.gossip.swim.ways.LinkList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -176,12 +176,12 @@ public final class Stage {
     return Collections.frequency(engines, node);
   }
 
-  /** Records that a node has yet to join. It is no member until {@link #admit}. */
+  /** Records that a node has yet to join. It is no member until {@link #enroll}. */
   public void expect(MeshNode node) {
     awaited.add(node);
   }
 
-  public void admit(MeshNode node) {
+  public void enroll(MeshNode node) {
     awaited.remove(node);
   }
 

@@ -42,7 +42,7 @@ final class CertificateTermsScenario implements Scenario {
       aNodeWithoutRenewersHasItsStableNameAndAProblem(mesh);
       aSiteRenewsAlone(mesh);
       theOthersFollowUnlessTheyAreRevoked(mesh);
-      aTermOutlivesARestartAndAnUnsetClock(mesh);
+      aHostCertificateOutlivesARestartAndAnUnsetClock(mesh);
     } finally {
       Host.current().clockError(Duration.ZERO);
     }
@@ -52,7 +52,8 @@ final class CertificateTermsScenario implements Scenario {
     assertThat(mesh.tryToOperate(1, "node", "certify", "node-2", "--host", "bank.example").err())
         .contains("cannot sign for 'bank.example'", "stable name");
     assertThat(mesh.operate(1, "node", "certify", "--due").out()).contains("no certificate is due");
-    // This certificate comes through policy, and must not displace a later term at a restart.
+    // This certificate comes through policy, and must not displace a later host certificate at a
+    // restart.
     mesh.operate(1, "node", "certify", "node-1");
   }
 
@@ -85,7 +86,8 @@ final class CertificateTermsScenario implements Scenario {
     assertThat(byAddress(mesh, STOLEN)).hasStackTraceContaining("CertificateExpiredException");
   }
 
-  private static void aTermOutlivesARestartAndAnUnsetClock(ScriptedMesh mesh) throws Exception {
+  private static void aHostCertificateOutlivesARestartAndAnUnsetClock(ScriptedMesh mesh)
+      throws Exception {
     mesh.running().forEach(mesh::kill);
     mesh.node(ALONE).host().clockError(Duration.ofDays(-20 * 365));
     mesh.restart(ALONE);

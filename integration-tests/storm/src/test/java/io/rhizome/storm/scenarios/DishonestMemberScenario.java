@@ -14,7 +14,7 @@ import java.util.List;
  * same means work against policy that is not protected.
  *
  * <p>Threat model: a voter cannot "forge policy", "put an older record back" or "delete a record on
- * its own". An admitted node cannot "write policy, except to replace its key or to leave".
+ * its own". An enrolled node cannot "write policy, except to replace its key or to leave".
  */
 final class DishonestMemberScenario implements Scenario {
   private static final int FORGERIES = 6;

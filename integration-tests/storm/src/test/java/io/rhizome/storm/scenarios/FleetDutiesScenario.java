@@ -22,7 +22,7 @@ import java.util.List;
 /**
  * The fleet guide with the office h and the ships a to d. The ships hold votes at first, because no
  * document prices their links. The ship d is added by command, and c misses a rollout. Node 8 on d
- * and node 9 on b are no founders, so the excerpts of other ships lack their admissions.
+ * and node 9 on b are no founders, so the excerpts of other ships lack their enrollments.
  */
 final class FleetDutiesScenario implements Scenario {
   private static final List<Integer> OFFICE = List.of(1, 2, 3);
@@ -64,7 +64,7 @@ final class FleetDutiesScenario implements Scenario {
       aRolloutByShareCatchesUpWithAShipThatWasAway(mesh);
       aShipHoldsAnExcerptAndFetchesTheRest(mesh);
       aNodeJoinsThroughAShip(mesh);
-      aShipKeepsNoAdmissionThatAnOperatorHasChanged(mesh);
+      aShipKeepsNoEnrollmentThatAnOperatorHasChanged(mesh);
       aBundleBringsOnlyTheExcerptOfItsShip(mesh);
       shipsServeEachOtherAndRecoverWithoutTheOffice(mesh);
 
@@ -187,7 +187,7 @@ final class FleetDutiesScenario implements Scenario {
     mesh.eventually(() -> assertThat(savedPolicy(mesh, 9).list("Node")).hasSize(8));
   }
 
-  private static void aShipKeepsNoAdmissionThatAnOperatorHasChanged(ScriptedMesh mesh)
+  private static void aShipKeepsNoEnrollmentThatAnOperatorHasChanged(ScriptedMesh mesh)
       throws Exception {
     mesh.apply(
         4,
@@ -250,7 +250,7 @@ final class FleetDutiesScenario implements Scenario {
     mesh.world().pass(Duration.ofSeconds(15));
 
     OFFICE.forEach(mesh::kill);
-    // They forget the admissions that they have learned.
+    // They forget the enrollments that they have learned.
     List.of(5, 8, 9).forEach(mesh::kill);
     mesh.restart(List.of(5, 8, 9));
     mesh.eventually(() -> inferFar(mesh));

@@ -80,7 +80,7 @@ final class KeyChangeScenario implements Scenario {
     assertThat(mesh.operate(OFFICE, "operator", "replace", "second", "--yes").out())
         .contains("nothing has changed");
     mesh.operate(OFFICE, "policy", "recover", "--from", "node-1", "--force");
-    // An interrupted command has left its new key admitted.
+    // An interrupted command has left its new key enrolled.
     mesh.operate(OFFICE, "operator", "add", "third", "--key", mesh.mesh().operatorKey() + ".next");
     mesh.operate(OFFICE, "operator", "replace", "third", "--yes");
     assertThat(mesh.json(OFFICE, "token", "ls").findValuesAsText("uses")).containsExactly("1");

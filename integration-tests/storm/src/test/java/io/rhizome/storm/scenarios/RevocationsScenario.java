@@ -32,7 +32,7 @@ final class RevocationsScenario implements Scenario {
       throws Exception {
     assertThat(mesh.voters()).containsExactly(DESKTOP);
     mesh.operate(DESKTOP, "operator", "recovery-code");
-    // Operators are listed in the order of their admissions.
+    // Operators are listed in the order of their enrollments.
     String oldCode = mesh.json(DESKTOP, "operator", "ls").findValuesAsText("id").get(1);
     String key = createKey(mesh, DESKTOP, "leaked");
     awaitStatus(mesh, List.of(LAPTOP), key, 200);

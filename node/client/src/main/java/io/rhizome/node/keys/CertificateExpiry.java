@@ -16,7 +16,10 @@ public final class CertificateExpiry {
   public static Instant lastDay(X509Certificate certificate) {
     Instant last =
         Renewals.of(certificate).map(Renewals::until).orElse(certificate.getNotAfter().toInstant());
-    return HostTerms.of(certificate).map(HostTerms::until).filter(last::isAfter).orElse(last);
+    return HostCertificates.of(certificate)
+        .map(HostCertificates::until)
+        .filter(last::isAfter)
+        .orElse(last);
   }
 
   /** Returns whether a certificate and its renewals expire within 60 days, or have expired. */

@@ -147,7 +147,10 @@ public final class HostNames {
     List<GeneralName> usual = List.of(of(node, List.of()).getNames());
     Set<String> hosts = new LinkedHashSet<>();
     for (GeneralName each :
-        namesIn(HostTerms.of(certificate).map(terms -> terms.first().get(0)).orElse(certificate))) {
+        namesIn(
+            HostCertificates.of(certificate)
+                .map(hostCertificates -> hostCertificates.first().get(0))
+                .orElse(certificate))) {
       if (!usual.contains(each)) {
         hosts.add(
             each.getName() instanceof ASN1OctetString address

@@ -311,7 +311,7 @@ public final class MeshAuthority {
 
   /**
    * Like {@link #certify(PublicKey, Collection, Instant)}, but the certificate carries its {@link
-   * Renewals} and, under a scope, its later {@link HostTerms}.
+   * Renewals} and, under a scope, its later {@link HostCertificates}.
    *
    * @param renewers see {@link Renewers}; none for a certificate that is not renewed
    */
@@ -332,13 +332,15 @@ public final class MeshAuthority {
       issued = Renewals.addTo(issued, key.privateKey());
     }
     if (scope != null) {
-      Duration life = renewers.isEmpty() ? LIFE : HostTerms.TERM.minus(SLOW_CLOCKS);
-      issued = HostTerms.addTo(issued, firstTerm(node, hosts, now, life), renewers, key);
+      Duration life = renewers.isEmpty() ? LIFE : HostCertificates.TERM.minus(SLOW_CLOCKS);
+      issued =
+          HostCertificates.addTo(
+              issued, firstHostCertificate(node, hosts, now, life), renewers, key);
     }
     return Pem.certificate(issued);
   }
 
-  private List<X509Certificate> firstTerm(
+  private List<X509Certificate> firstHostCertificate(
       PublicKey node, Collection<String> hosts, Instant now, Duration life) {
     Set<String> all = HostNames.withinScope(NodeId.ofPublicKey(node.getEncoded()), hosts);
     List<String> names = all.stream().filter(host -> !HostNames.isAddress(host)).toList();

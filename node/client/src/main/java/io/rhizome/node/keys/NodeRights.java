@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rights of an admitted node. A name that ends in {@code *} stands for all names with that
+ * The rights of an enrolled node. A name that ends in {@code *} stands for all names with that
  * start. Immutable.
  *
  * @param tenants the tenants that it may speak for and serve, with {@link #NO_TENANT} for callers
@@ -20,13 +20,13 @@ public record NodeRights(Vote vote, List<String> tenants, List<String> models) {
   /** Stands for the callers without a tenant. No tenant can have this name. */
   public static final String NO_TENANT = "-";
 
-  /** Most nodes store every admission, so each list is short. */
+  /** Most nodes store every enrollment, so each list is short. */
   public static final int MAX_NAMES = 16;
 
   private static final String ANY = "*";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}\\*?");
 
-  /** The rights of a node whose admission names none. */
+  /** The rights of a node whose enrollment names none. */
   public static final NodeRights ALL = new NodeRights(Vote.YES, List.of(), List.of());
 
   /** Whether a node may vote on policy. */

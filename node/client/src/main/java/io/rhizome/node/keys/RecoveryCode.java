@@ -12,7 +12,8 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * An operator's key on paper. The mesh admits the public half, and no file has the code. Immutable.
+ * An operator's key on paper. The mesh enrolls the public half, and no file has the code.
+ * Immutable.
  *
  * <p>A code has 30 characters of Crockford's base 32. The first 26 are random, which gives 130
  * bits, as strong as the P-256 key that HKDF derives from them. The last four are a check, which
@@ -87,7 +88,7 @@ public final class RecoveryCode {
     return Identity.derive(expand("key", Identity.SEED_BYTES));
   }
 
-  /** Returns the entry that admits the key. */
+  /** Returns the entry that enrolls the key. */
   public Roster.Entry operator() {
     return Roster.Entry.of(OPERATOR, key(), new TreeMap<>());
   }

@@ -17,10 +17,11 @@ import org.bouncycastle.cert.X509CertificateHolder;
  * <p>A renewal differs from the issued certificate only in its dates and serial number, which
  * follow from a fixed calendar. The issued certificate therefore carries only their signatures, in
  * an extension that other programs ignore. Under a CA with a {@link NameScope}, they name only the
- * node's stable name, and its other hosts get {@link HostTerms}. Immutable.
+ * node's stable name, and its other hosts get {@link HostCertificates}. Immutable.
  *
- * <p>A new term of 824 days begins every 548 days, until the CA ends. One further renewal spans the
- * CA's whole life. It is for a node that does not know the time; only Apple's clients refuse it.
+ * <p>A new period of 824 days begins every 548 days, until the CA ends. One further renewal spans
+ * the CA's whole life. It is for a node that does not know the time; only Apple's clients refuse
+ * it.
  */
 public final class Renewals {
   static final Instant FIRST_DAY = Instant.parse("2026-01-01T00:00:00Z");
@@ -51,8 +52,8 @@ public final class Renewals {
   static X509Certificate addTo(X509Certificate certificate, PrivateKey authority) {
     X509CertificateHolder plain = Reissue.holder(certificate);
     ASN1EncodableVector signatures = new ASN1EncodableVector();
-    for (int term = 0; term <= TERMS; term++) {
-      signatures.add(reissue(plain, term).sign(authority));
+    for (int period = 0; period <= TERMS; period++) {
+      signatures.add(reissue(plain, period).sign(authority));
     }
     return Reissue.extended(certificate, Reissue.RENEWALS, new DERSequence(signatures), authority);
   }
@@ -81,12 +82,12 @@ public final class Renewals {
     return signed(TERMS);
   }
 
-  private X509Certificate signed(int term) {
-    return reissue(issued, term).withSignature(signatures.getObjectAt(term));
+  private X509Certificate signed(int period) {
+    return reissue(issued, period).withSignature(signatures.getObjectAt(period));
   }
 
-  private static Reissue reissue(X509CertificateHolder model, int term) {
-    Instant from = term == TERMS ? FIRST_DAY : FIRST_DAY.plus(STEP.multipliedBy(term));
-    return new Reissue(model, term + 1, from, term >= TERMS - 1 ? LAST_DAY : from.plus(TERM));
+  private static Reissue reissue(X509CertificateHolder model, int period) {
+    Instant from = period == TERMS ? FIRST_DAY : FIRST_DAY.plus(STEP.multipliedBy(period));
+    return new Reissue(model, period + 1, from, period >= TERMS - 1 ? LAST_DAY : from.plus(TERM));
   }
 }

@@ -9,14 +9,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Chooses the nodes that release a node's {@link HostTerms}: up to three voters, and one node of
- * its own site, so that a site renews while it is cut off. Other nodes stand in if there are fewer
- * than two. Only a node that is alone in its mesh renews its own terms. Immutable.
+ * Chooses the nodes that release a node's {@link HostCertificates}: up to three voters, and one
+ * node of its own site, so that a site renews while it is cut off. Other nodes stand in if there
+ * are fewer than two. Only a node that is alone in its mesh renews its own host certificates.
+ * Immutable.
  *
- * @param admitted the mesh's nodes
+ * @param enrolled the mesh's nodes
  * @param voters the voters, or the nodes that are likely to stay
  */
-public record Renewers(Collection<Roster.Entry> admitted, Collection<NodeId> voters) {
+public record Renewers(Collection<Roster.Entry> enrolled, Collection<NodeId> voters) {
   private static final int MAX_VOTERS = 3;
   private static final int MIN_RENEWERS = 2;
 
@@ -40,11 +41,11 @@ public record Renewers(Collection<Roster.Entry> admitted, Collection<NodeId> vot
 
   /**
    * Returns whether a node should be certified again, because its renewers include no other node
-   * that is still admitted, or none of its site, although there is one.
+   * that is still enrolled, or none of its site, although there is one.
    */
   public boolean areLacking(NodeId id, Collection<NodeId> renewers) {
     return !renewers.isEmpty()
-        && admitted.stream().anyMatch(node -> node.id().equals(id) && areLacking(node, renewers));
+        && enrolled.stream().anyMatch(node -> node.id().equals(id) && areLacking(node, renewers));
   }
 
   private boolean areLacking(Roster.Entry node, Collection<NodeId> renewers) {
@@ -55,7 +56,7 @@ public record Renewers(Collection<Roster.Entry> admitted, Collection<NodeId> vot
   }
 
   private List<Roster.Entry> othersThan(Roster.Entry node) {
-    return admitted.stream()
+    return enrolled.stream()
         .filter(other -> !other.id().equals(node.id()))
         .sorted(Comparator.comparing(Roster.Entry::name))
         .toList();

@@ -41,7 +41,7 @@ public final class Roster {
   private final boolean isOfEarlierRelease;
 
   /**
-   * An admitted key.
+   * An enrolled key.
    *
    * @param name the display name, unique in the roster
    * @param id SHA-256 of the key
@@ -208,7 +208,7 @@ public final class Roster {
     return isOfEarlierRelease;
   }
 
-  /** The admitted nodes, ordered by id. */
+  /** The enrolled nodes, ordered by id. */
   public Collection<Entry> nodes() {
     return Collections.unmodifiableCollection(nodes.values());
   }

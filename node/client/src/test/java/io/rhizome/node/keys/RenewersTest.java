@@ -35,7 +35,7 @@ class RenewersTest {
   }
 
   @Test
-  void renewersAreLackingWithoutAnotherAdmittedNodeOrOneOfTheSite() {
+  void renewersAreLackingWithoutAnotherEnrolledNodeOrOneOfTheSite() {
     assertThat(fleet.areLacking(other.id(), List.of(other.id()))).isTrue();
     assertThat(fleet.areLacking(other.id(), List.of(node("retired", "hq").id()))).isTrue();
     assertThat(fleet.areLacking(bow.id(), List.of(hq1.id()))).isTrue();

@@ -21,7 +21,7 @@ import io.rhizome.node.base.storage.StateUpkeep;
 import io.rhizome.node.daemon.migration.Migrations;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.mesh.cluster.CloneWatch;
+import io.rhizome.node.mesh.cluster.DuplicateKeyDetector;
 import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.cluster.ThisNode;
@@ -47,10 +47,10 @@ import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.models.decisions.Decisions;
 import io.rhizome.node.observability.telemetry.LogFormat;
 import io.rhizome.node.policy.certificates.PortCertificates;
+import io.rhizome.node.policy.enrollment.BootstrapMarker;
 import io.rhizome.node.policy.enrollment.EnrollmentFile;
 import io.rhizome.node.policy.enrollment.InitialEnrollments;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
-import io.rhizome.node.policy.enrollment.UnfoundedMark;
 import io.rhizome.node.policy.pairing.PairingCodes;
 import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.node.policy.sealing.NodeSealing;
@@ -109,7 +109,7 @@ final class ClusterWiring {
   final PairingCodes pairingCodes;
 
   private final BootEpoch epoch;
-  private final UnfoundedMark unfounded;
+  private final BootstrapMarker unfounded;
 
   ClusterWiring(
       NodeConfig config, ShutdownSequence shutdown, NodeRuntime runtime, @Nullable NodeLog kept)
@@ -142,7 +142,7 @@ final class ClusterWiring {
             config.identity().roster(),
             config.identity().meshKey(),
             seal);
-    unfounded = new UnfoundedMark(state.in("policy"));
+    unfounded = new BootstrapMarker(state.in("policy"));
     if (isFirstStart()) {
       unfounded.set();
     } else if (enrollments.founding() == null) {
@@ -262,14 +262,14 @@ final class ClusterWiring {
             new LanDiscovery(new JmdnsMulticast(this::servedSiteName), meshId, id, found, runtime));
     Runnable update =
         () -> {
-          int admitted = enrolled.current().nodes().size();
-          int present = admitted - members.absent().size();
+          int listed = enrolled.current().nodes().size();
+          int present = listed - members.absent().size();
           lan.update(
               runtime.nanos(),
               LanDiscovery.addressOf(
-                  config, address.local(), admitted > 1 || pairingCodes.hasLiveCode()),
+                  config, address.local(), listed > 1 || pairingCodes.hasLiveCode()),
               Math.max(1, present),
-              present < admitted);
+              present < listed);
         };
     update.run();
     shutdown.add(runtime.every(DISCOVERY_PERIOD, update));
@@ -282,10 +282,10 @@ final class ClusterWiring {
   }
 
   private GossipLoop.Settings gossipSettings(GossipStreams streams) throws IOException {
-    CloneWatch clones =
-        new CloneWatch(
-            value -> advertisement.setMeasured(CloneWatch.LABEL, value),
-            runtime.delayed(CloneWatch.WINDOW));
+    DuplicateKeyDetector clones =
+        new DuplicateKeyDetector(
+            value -> advertisement.setMeasured(DuplicateKeyDetector.LABEL, value),
+            runtime.delayed(DuplicateKeyDetector.WINDOW));
     return new GossipLoop.Settings(
         id,
         new Endpoint(config.mesh().bind(), config.mesh().port()),

@@ -39,7 +39,7 @@ final class MeshWiring {
             cluster.shutdown);
     directory =
         new DirectoryFeature(
-            policy.farAdmissions,
+            policy.farEnrollments,
             policy.strangers,
             policy.leadsAndSeeds(),
             cluster.state,

@@ -32,10 +32,10 @@ import io.rhizome.node.policy.directory.DirectoryFeature;
 import io.rhizome.node.policy.enrollment.JoinHandler;
 import io.rhizome.node.policy.enrollment.RevokedBody;
 import io.rhizome.node.policy.join.JoinService;
-import io.rhizome.node.policy.quorum.FrozenPolicy;
 import io.rhizome.node.policy.quorum.PolicyFeature;
+import io.rhizome.node.policy.quorum.QuorumLossProblems;
 import io.rhizome.node.policy.resources.KnownRules;
-import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.node.serving.dispatch.forward.ForwardService;
 import io.rhizome.node.serving.ports.grpc.ApiServer;
 import io.rhizome.node.serving.ports.rest.RestServer;
@@ -160,7 +160,7 @@ public final class Node implements AutoCloseable {
             new GossipStreams(
                 cluster.id, cluster.loops, cluster.tls, cluster.enrolled, cluster.links));
     // Gossip must know the prices from its first packet on. SitesFeature follows their changes.
-    cluster.links.setPriced(SiteTerms.of(policy.store().snapshot()));
+    cluster.links.setPriced(SiteSpecs.of(policy.store().snapshot()));
     beforeJoining.run();
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
@@ -310,7 +310,7 @@ public final class Node implements AutoCloseable {
       features.forEach(feature -> problems.addAll(feature.problems()));
     }
     problems.replaceAll(problem -> problem.reportedBy(name(), cluster.self.site()));
-    return FrozenPolicy.explain(
+    return QuorumLossProblems.explain(
         problems,
         policy.store().status(),
         cluster.members::all,

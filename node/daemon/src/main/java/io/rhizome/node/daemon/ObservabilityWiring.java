@@ -8,9 +8,9 @@ import io.rhizome.node.observability.diagnosis.DiagnosisFeature;
 import io.rhizome.node.observability.drift.DriftFeature;
 import io.rhizome.node.observability.overview.ActivityMeter;
 import io.rhizome.node.observability.overview.ActivitySampler;
+import io.rhizome.node.observability.overview.MinuteReporter;
 import io.rhizome.node.observability.overview.OverviewFeature;
-import io.rhizome.node.observability.overview.OwnMinutes;
-import io.rhizome.node.observability.overview.OwnerView;
+import io.rhizome.node.observability.overview.ReportOwnerView;
 import io.rhizome.node.observability.overview.SampleCalls;
 import io.rhizome.node.policy.sites.SitesFeature;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
@@ -37,16 +37,16 @@ final class ObservabilityWiring {
     RequestCounters counters = requests.serving.counters();
     PeerCalls samplePeers =
         SampleCalls.of(cluster.peers, cluster.self.site(), cluster.membership, policy.routing);
-    OwnerView owners =
-        new OwnerView(
+    ReportOwnerView owners =
+        new ReportOwnerView(
             cluster.self,
             cluster.membership,
             cluster.members,
             cluster.links,
             policy.routing,
             cluster.runtime::nanos);
-    OwnMinutes minutes =
-        new OwnMinutes(
+    MinuteReporter minutes =
+        new MinuteReporter(
             owners, counters, requests.local.executor(), cluster.links, problems, cluster.runtime);
     ActivityMeter activity =
         new ActivityMeter(

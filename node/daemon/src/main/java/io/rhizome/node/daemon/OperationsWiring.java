@@ -14,7 +14,7 @@ import io.rhizome.node.daemon.support.OwnProcess;
 import io.rhizome.node.daemon.support.SupportFeature;
 import io.rhizome.node.daemon.upgrade.MeshSurvey;
 import io.rhizome.node.daemon.upgrade.ReleaseDirectory;
-import io.rhizome.node.daemon.upgrade.Switch;
+import io.rhizome.node.daemon.upgrade.ReleaseSwitch;
 import io.rhizome.node.daemon.upgrade.UpgradeDriver;
 import io.rhizome.node.daemon.upgrade.UpgradeFeature;
 import io.rhizome.node.engines.ollama.OllamaModels;
@@ -168,8 +168,8 @@ final class OperationsWiring {
             cluster.config.data().resolve(ReleaseDirectory.NAME),
             cluster.enrolled::isUpgradeFinished);
     StepBack stepBack = new StepBack(jobs::survivesStepBack, queues::areEmpty, queues::sealIfEmpty);
-    Switch.Parts switching =
-        new Switch.Parts(
+    ReleaseSwitch.Parts switching =
+        new ReleaseSwitch.Parts(
             cluster.id,
             mesh,
             releases,

@@ -16,10 +16,10 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.access.Access;
-import io.rhizome.node.policy.enrollment.FirstPolicy;
 import io.rhizome.node.policy.enrollment.FleetExcerpts;
 import io.rhizome.node.policy.enrollment.Founding;
 import io.rhizome.node.policy.enrollment.MeshRules;
+import io.rhizome.node.policy.enrollment.PolicyReadiness;
 import io.rhizome.node.policy.enrollment.VotingRights;
 import io.rhizome.node.policy.fleet.WaveSites;
 import io.rhizome.node.policy.join.AddressCalls;
@@ -27,11 +27,11 @@ import io.rhizome.node.policy.join.EnrollmentsWriter;
 import io.rhizome.node.policy.join.RevocationClient;
 import io.rhizome.node.policy.join.RevocationInquiry;
 import io.rhizome.node.policy.join.VoterSearch;
-import io.rhizome.node.policy.origins.AdmissionExchange;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.EnrollmentExchange;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import io.rhizome.node.policy.origins.FarNodeRule;
 import io.rhizome.node.policy.origins.MeshVerifier;
-import io.rhizome.node.policy.origins.RefusedPolicy;
+import io.rhizome.node.policy.origins.PolicyRefusals;
 import io.rhizome.node.policy.quorum.BootstrapDecision;
 import io.rhizome.node.policy.quorum.BootstrapProposer;
 import io.rhizome.node.policy.quorum.DeliveredPolicy;
@@ -47,7 +47,7 @@ import io.rhizome.node.policy.quorum.RecoveryStart;
 import io.rhizome.node.policy.quorum.VoterDirectory;
 import io.rhizome.node.policy.quorum.VoterLinks;
 import io.rhizome.node.policy.quorum.peers.EpochExchangeService;
-import io.rhizome.node.policy.quorum.peers.FeedPace;
+import io.rhizome.node.policy.quorum.peers.FeedHeartbeat;
 import io.rhizome.node.policy.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.policy.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.policy.quorum.peers.GrpcVoterTransport;
@@ -56,7 +56,7 @@ import io.rhizome.node.policy.quorum.peers.VotingEpoch;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import io.rhizome.node.policy.resources.KnownRules;
 import io.rhizome.node.policy.resources.ResourceRules;
 import io.rhizome.node.policy.revocations.Revocations;
@@ -64,7 +64,7 @@ import io.rhizome.node.policy.revocations.RevokingStore;
 import io.rhizome.node.policy.revocations.UnprotectedPolicy;
 import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.node.policy.sealing.NodeSealing;
-import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.node.policy.time.ElapsedTime;
 import io.rhizome.store.state.ReserveFile;
 import java.io.IOException;
@@ -88,18 +88,18 @@ final class PolicyWiring {
   final Access access;
 
   final PolicyRouting routing;
-  final FirstPolicy first;
+  final PolicyReadiness first;
   final VoterSearch voterSearch;
   final MeshVerifier verifier;
   final Epochs epochs;
   final Revocations revocations;
   final RevokingStore store;
 
-  final FarAdmissions farAdmissions;
+  final FarEnrollments farEnrollments;
   final AddressCalls strangers;
   private final FleetExcerpts excerpts;
   private final GrpcVoterTransport voters;
-  private final RefusedPolicy refused;
+  private final PolicyRefusals refused;
   private final VotingRights votingRights;
   private final QuorumMember quorum;
   private final ClusterWiring cluster;
@@ -109,7 +109,7 @@ final class PolicyWiring {
     this.cluster = cluster;
     blocking = cluster.runtime.blockingPool(cluster.shutdown, "rhizome-policy-files");
     epochs = openEpochs();
-    refused = new RefusedPolicy(cluster.enrolled::name, cluster.runtime::nanos);
+    refused = new PolicyRefusals(cluster.enrolled::name, cluster.runtime::nanos);
     verifier =
         new MeshVerifier(
             cluster.meshId,
@@ -117,8 +117,8 @@ final class PolicyWiring {
             () -> epochs.current().map(EpochStatement::number).orElse(0L),
             refused::add,
             new FarNodeRule(cluster.id, PolicyWiring::findLeaves));
-    farAdmissions =
-        new FarAdmissions(
+    farEnrollments =
+        new FarEnrollments(
             cluster.identity,
             cluster.enrolled,
             this::trustedPolicy,
@@ -159,7 +159,7 @@ final class PolicyWiring {
                 quorum.thread(),
                 cluster.runtime::nanos));
     revocations.follow(shown);
-    farAdmissions.refuseSuccessorsOf(revocations::isDeleted);
+    farEnrollments.refuseSuccessorsOf(revocations::isDeleted);
     store =
         new RevokingStore(
             cluster.id,
@@ -167,7 +167,7 @@ final class PolicyWiring {
             revocations,
             rules,
             verifier,
-            farAdmissions::addTo,
+            farEnrollments::addTo,
             delay ->
                 task ->
                     cluster.runtime.delayed(delay).execute(() -> cluster.blocking.execute(task)));
@@ -187,13 +187,13 @@ final class PolicyWiring {
             () -> LocalTime.ofInstant(cluster.runtime.wall().instant(), ZoneOffset.UTC));
     cluster.enrolled.onChange(now -> routing.onEnrollments());
     // Created last, so that access and routing have the policy when it counts as arrived.
-    first = new FirstPolicy(store(), leastVersion, quorum.replayed());
+    first = new PolicyReadiness(store(), leastVersion, quorum.replayed());
     access.closeWhile(first::isAwaited);
     voterSearch = openVoterSearch(revocation);
   }
 
   private static Predicate<String> findLeaves(PolicySnapshot policy) {
-    return SiteTerms.of(policy)::isLeaf;
+    return SiteSpecs.of(policy)::isLeaf;
   }
 
   private boolean takesExcerpt(NodeId node) {
@@ -215,7 +215,7 @@ final class PolicyWiring {
         cluster.identity,
         cluster.meshId,
         cluster.enrolled,
-        new AdmissionExchange(
+        new EnrollmentExchange(
             cluster.id,
             cluster.enrolled,
             store,
@@ -254,7 +254,7 @@ final class PolicyWiring {
 
   private PolicyImage policyForRecovery(NodeId caller) {
     return votingRights.accepts(caller)
-        ? farAdmissions.addTo(trustedPolicy()).select(key -> true)
+        ? farEnrollments.addTo(trustedPolicy()).select(key -> true)
         : PolicyImage.EMPTY;
   }
 
@@ -281,7 +281,8 @@ final class PolicyWiring {
    * gone.
    */
   private ReserveFile openVoterReserve() {
-    ReserveFile reserve = new ReserveFile(cluster.state.in("policy").path(), LogRoom.RESERVE_BYTES);
+    ReserveFile reserve =
+        new ReserveFile(cluster.state.in("policy").path(), LogSpace.RESERVE_BYTES);
     VoterDirectory voter = VoterDirectory.in(cluster.state.in("policy"));
     cluster.shutdown.add(
         cluster.runtime.every(
@@ -347,7 +348,7 @@ final class PolicyWiring {
             epochs,
             cluster.membership,
             cluster.enrolled,
-            farAdmissions::addTo,
+            farEnrollments::addTo,
             new VoterLinks(
                 cluster.links::isMetered, cluster.links::dialsOutOnly, cluster.links::prices),
             cluster.runtime),
@@ -443,7 +444,7 @@ final class PolicyWiring {
             cluster.id,
             quorum.store(),
             new VotingEpoch(epochs, quorum::voterEpoch),
-            follower -> FeedPace.on(cluster.links.to(follower), access.strictestMaxAgeNanos()),
+            follower -> FeedHeartbeat.on(cluster.links.to(follower), access.strictestMaxAgeNanos()),
             this::takesExcerpt,
             excerpts::of,
             quorum.thread());

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.HeapShares;
 import io.rhizome.node.base.config.NodeConfig;
@@ -249,14 +249,18 @@ final class ServingWiring {
                     cluster.advertisement::setModels,
                     admission::requestsWait,
                     cluster.runtime)));
-    models.setWays(
+    models.setRelayPaths(
         (peer, model) -> {
           MembershipView view = cluster.membership.get();
           RelayRule rule = relayRules.apply(model);
           Predicate<NodeId> mayRelay = relay -> view.member(relay).map(rule::check).isEmpty();
-          Way way =
-              cluster.channels.paths().ways().choose(cluster.runtime.nanos(), view, peer, mayRelay);
-          return way == null ? List.of() : way.relays();
+          RelayPath relayPath =
+              cluster
+                  .channels
+                  .paths()
+                  .relayPaths()
+                  .choose(cluster.runtime.nanos(), view, peer, mayRelay);
+          return relayPath == null ? List.of() : relayPath.relays();
         });
     models.reportSlowedVersions(
         value -> cluster.advertisement.setMeasured(SlowedVersions.LABEL, value));

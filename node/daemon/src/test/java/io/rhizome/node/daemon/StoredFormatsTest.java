@@ -54,13 +54,13 @@ class StoredFormatsTest {
               "node-1/rhizome.yaml",
               f -> NodeConfig.load(f, Map.of(), new TreeMap<>()).mesh().port(),
               25700),
-          new Row("node-1/policy/admissions", f -> admittedNodes(f), 3),
+          new Row("node-1/policy/admissions", f -> enrolledNodes(f), 3),
           new Row(
               "node-1/models/manifests/" + MANIFEST + ".json",
               f -> ManifestJson.parse(Files.readAllBytes(f)).name(),
               "digits"));
 
-  private static int admittedNodes(Path file) throws IOException {
+  private static int enrolledNodes(Path file) throws IOException {
     return new EnrollmentFile(StateDirectory.open(file.resolveSibling("")))
         .load()
         .orElseThrow()
@@ -87,10 +87,10 @@ class StoredFormatsTest {
   }
 
   @Test
-  void refusesAdmissionsOfANewerReleaseAndDoesNotAdviseToDeleteThem() throws IOException {
+  void refusesEnrollmentsOfANewerReleaseAndDoesNotAdviseToDeleteThem() throws IOException {
     Path file = Files.createDirectory(mesh.resolve("newer")).resolve("admissions");
     Files.write(file, new byte[] {2, 0, 0});
-    assertThatThrownBy(() -> admittedNodes(file))
+    assertThatThrownBy(() -> enrolledNodes(file))
         .hasMessageContainingAll(file.toString(), "format 2", "newer release")
         .hasMessageNotContaining("delete");
   }

@@ -6,7 +6,7 @@ import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.models.download.ModelFetcher;
 import io.rhizome.node.models.loading.GpuClaim;
 import io.rhizome.node.models.loading.ModelLoader;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.models.loading.VerifyingLoader;
 import io.rhizome.node.models.store.Inventory;
 import io.rhizome.node.models.support.ModelException;
@@ -36,7 +36,7 @@ final class ModelImport {
 
   private final FileModelStore store;
   private final Inventory inventory;
-  private final StoreRoom room;
+  private final StoreSpace room;
   private final ModelFetcher fetcher;
   private final ModelLoader loader;
   private final VerifyingLoader engine;
@@ -47,7 +47,7 @@ final class ModelImport {
   ModelImport(
       FileModelStore store,
       Inventory inventory,
-      StoreRoom room,
+      StoreSpace room,
       ModelFetcher fetcher,
       ModelLoader loader,
       VerifyingLoader engine,

@@ -2,7 +2,7 @@
 package io.rhizome.node.models;
 
 import io.rhizome.node.models.download.ModelDownloads;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.models.store.Inventory;
 import io.rhizome.node.models.support.BoundedWait;
 import io.rhizome.node.models.support.ModelException;
@@ -38,7 +38,7 @@ public final class ModelIntake implements AutoCloseable {
 
   private final FileModelStore store;
   private final Inventory inventory;
-  private final StoreRoom room;
+  private final StoreSpace room;
   private final Releases releases;
   private final ModelDownloads downloads;
   private final ModelOperationQueue operations;
@@ -56,7 +56,7 @@ public final class ModelIntake implements AutoCloseable {
   ModelIntake(
       FileModelStore store,
       Inventory inventory,
-      StoreRoom room,
+      StoreSpace room,
       Releases releases,
       ModelDownloads downloads,
       ModelOperationQueue operations) {

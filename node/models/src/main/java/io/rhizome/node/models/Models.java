@@ -25,7 +25,7 @@ import io.rhizome.node.models.loading.ModelLoader;
 import io.rhizome.node.models.loading.ModelMemory;
 import io.rhizome.node.models.loading.RunningLoad;
 import io.rhizome.node.models.loading.SlowedVersions;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.models.loading.VerifyingLoader;
 import io.rhizome.node.models.store.Inventory;
 import io.rhizome.node.models.store.LoadRules;
@@ -100,12 +100,12 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelTrials trials;
   private final ModelImport imports;
   private final ModelExports exports;
-  private final StoreRoom room;
+  private final StoreSpace room;
   private final Releases releases;
   private volatile List<Digest> notReloaded = List.of();
   private volatile Predicate<NodeId> isRevoked = signer -> true;
   private volatile Supplier<NodeRights> rights = () -> NodeRights.ALL;
-  private volatile ModelActs acts = ModelActs.NONE;
+  private volatile ModelChangeListener acts = ModelChangeListener.NONE;
   private volatile Removals byHand = new Removals(this::unload, this::remove);
 
   /** The unload and the removal of a model's version, or of all its versions for 0. */
@@ -132,7 +132,7 @@ public final class Models implements ReadyModels, AutoCloseable {
             ports.runtime()::nanos);
     this.operations =
         new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations(), ports.runtime());
-    this.room = new StoreRoom(config, inventory, engine, operations, ports.runtime()::nanos);
+    this.room = new StoreSpace(config, inventory, engine, operations, ports.runtime()::nanos);
     this.downloads =
         new ModelDownloads(
             config, inventory, room, fetcher, running, tracker, operations, ports.runtime());
@@ -511,11 +511,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /** The listener of the changes that may move a name. */
-  public ModelActs acts() {
+  public ModelChangeListener acts() {
     return acts;
   }
 
-  public void setActs(ModelActs listener) {
+  public void setChangeListener(ModelChangeListener listener) {
     acts = listener;
   }
 
@@ -525,7 +525,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /** The room in the store, and the removal of old versions. */
-  public StoreRoom room() {
+  public StoreSpace room() {
     return room;
   }
 
@@ -553,8 +553,8 @@ public final class Models implements ReadyModels, AutoCloseable {
    * Lets downloads take a file from the relays on the way to its holders. {@code relays} gets a
    * peer and a model.
    */
-  public void setWays(BiFunction<NodeId, String, List<NodeId>> relays) {
-    peers.setWays(relays);
+  public void setRelayPaths(BiFunction<NodeId, String, List<NodeId>> relays) {
+    peers.setRelayPaths(relays);
   }
 
   /**

@@ -5,7 +5,7 @@ import io.rhizome.node.models.download.ModelDownloads;
 import io.rhizome.node.models.download.ModelFetcher;
 import io.rhizome.node.models.download.ReleaseHolders;
 import io.rhizome.node.models.download.TransferPeers;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.models.store.Inventory;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.support.ModelException.Code;
@@ -48,7 +48,7 @@ public final class Releases {
 
   private final FileModelStore store;
   private final Inventory inventory;
-  private final StoreRoom room;
+  private final StoreSpace room;
   private final ModelFetcher fetcher;
   private final ModelDownloads downloads;
   private final ModelOperationQueue operations;
@@ -61,7 +61,7 @@ public final class Releases {
   Releases(
       FileModelStore store,
       Inventory inventory,
-      StoreRoom room,
+      StoreSpace room,
       ModelFetcher fetcher,
       ModelDownloads downloads,
       ModelOperationQueue operations,

@@ -153,7 +153,7 @@ class ModelsTest {
   }
 
   /**
-   * Threat model: an admitted node cannot "make another run a stored model that no operator
+   * Threat model: an enrolled node cannot "make another run a stored model that no operator
    * signed".
    */
   @Test

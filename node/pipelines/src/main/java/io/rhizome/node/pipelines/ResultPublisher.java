@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.node.base.error.ServingError;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.pipelines.objects.ObjectWatch;
 import io.rhizome.node.pipelines.objects.StillFrames;
 import io.rhizome.node.pipelines.sinks.LabelChanges;
@@ -51,7 +51,7 @@ final class ResultPublisher {
       @Nullable ObjectWatch objects,
       Consumer<SceneNotes> notes,
       RetainedStates states,
-      Consumer<Sighting> alerts) {
+      Consumer<PipelineSighting> alerts) {
     /** Returns observers that do nothing. */
     static Observers none() {
       return new Observers("", null, notes -> {}, new RetainedStates(List.of()), seen -> {});
@@ -146,8 +146,13 @@ final class ResultPublisher {
       observers
           .alerts()
           .accept(
-              new Sighting(
-                  pipeline, observers.site(), Sighting.Type.FOUND, input.topic(), "", label));
+              new PipelineSighting(
+                  pipeline,
+                  observers.site(),
+                  PipelineSighting.Type.FOUND,
+                  input.topic(),
+                  "",
+                  label));
     }
   }
 

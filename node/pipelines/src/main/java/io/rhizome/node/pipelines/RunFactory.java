@@ -6,7 +6,7 @@ import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.events.EventSink;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.pipelines.mqtt.SessionWatch;
@@ -65,7 +65,7 @@ public final class RunFactory {
   private final IngressCalls.Dependencies calls;
 
   private final LocalPipelines pipelines;
-  private final Consumer<Sighting> alerts;
+  private final Consumer<PipelineSighting> alerts;
 
   /**
    * Creates the factory.
@@ -85,7 +85,7 @@ public final class RunFactory {
       StateDirectory state,
       PolicyEnrolledMembers enrolled,
       EventSink events,
-      Consumer<Sighting> alerts) {
+      Consumer<PipelineSighting> alerts) {
     this.self = self;
     this.timeout = timeout;
     this.directory = directory;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
@@ -51,7 +51,7 @@ class ResultPublisherTest {
             false,
             List.of("m:1"),
             ModelInferResponse.getDefaultInstance());
-    List<Sighting> alerts = new ArrayList<>();
+    List<PipelineSighting> alerts = new ArrayList<>();
     RecentResults recent = new RecentResults(NodeRuntime.system());
     ResultPublisher publisher =
         new ResultPublisher(

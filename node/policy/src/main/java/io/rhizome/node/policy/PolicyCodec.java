@@ -254,7 +254,7 @@ public final class PolicyCodec {
     long version = in.readLong();
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     // The marks of an excerpt count against no limit.
-    for (int left = count(in, PolicyLimits.MAX_RESOURCES + RevocationRoom.MAX_RESOURCES + 2);
+    for (int left = count(in, PolicyLimits.MAX_RESOURCES + RevocationQuota.MAX_RESOURCES + 2);
         left > 0;
         left--) {
       ResourceKey key = key(in);

@@ -20,7 +20,7 @@ public final class PolicyFeed {
 
   /**
    * Publishes a state if it replaces the current one. Watchers hear of new versions, and of a
-   * change in the admissions that an excerpt has.
+   * change in the enrollments that an excerpt has.
    */
   public void publish(PolicyImage next) {
     synchronized (this) {

@@ -162,7 +162,7 @@ public final class PolicyMachine {
     long bytes = Origins.estimatedBytes(next.origins());
     if (bytes
             > PolicyLimits.MAX_ORIGINS_BYTES
-                + RevocationRoom.in(next.snapshot().resources(), List.of()).originsBytes()
+                + RevocationQuota.in(next.snapshot().resources(), List.of()).originsBytes()
         && !proposal.isEndorsement()
         && proposal.changes().stream().allMatch(change -> change.body() != null)
         && bytes > Origins.estimatedBytes(held.origins())) {
@@ -232,7 +232,7 @@ public final class PolicyMachine {
   }
 
   private @Nullable String tooLarge(Proposal proposal) {
-    RevocationRoom room = RevocationRoom.in(resources, proposal.changes());
+    RevocationQuota room = RevocationQuota.in(resources, proposal.changes());
     long resourcesAfter = (long) resources.size() - room.resources();
     long bytesAfter = stateBytes - room.stateBytes();
     for (Change change : proposal.changes()) {

@@ -22,7 +22,7 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
   /** The resource that marks an excerpt. No proposal can write it, and no voter has it. */
   public static final ResourceKey EXCERPT = new ResourceKey("Excerpt", "mesh");
 
-  /** The second mark of an excerpt that lacks the admissions of far leaves. */
+  /** The second mark of an excerpt that lacks the enrollments of far leaves. */
   public static final ResourceKey FLEET = new ResourceKey("Excerpt", "fleet");
 
   /** The resource that makes nodes verify policy. See {@link PolicyVerifier}. */
@@ -61,7 +61,7 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
     return resources.containsKey(EXCERPT);
   }
 
-  /** Returns whether this excerpt also leaves out the admissions of the nodes at other leaves. */
+  /** Returns whether this excerpt also leaves out the enrollments of the nodes at other leaves. */
   public boolean lacksFarNodes() {
     return resources.containsKey(FLEET);
   }

@@ -96,7 +96,7 @@ final class PolicyWatchers {
     private volatile boolean stopped;
     private volatile long deliveredVersion;
 
-    /** The mark of the excerpt that was delivered. No record tells of a new cut of admissions. */
+    /** The mark of the excerpt that was delivered. No record tells of a new cut of enrollments. */
     private @Nullable Resource deliveredMark = markOf(newest.get());
 
     Reader(PolicyWatcher watcher, long deliveredVersion) {

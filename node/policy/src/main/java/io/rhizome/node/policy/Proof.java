@@ -18,7 +18,7 @@ public record Proof(By by, String subject, Bytes statement, Bytes signature) {
   public enum By {
     /** An operator's key signed the proposal. */
     OPERATOR,
-    /** An admitted node's key signed the proposal. */
+    /** An enrolled node's key signed the proposal. */
     NODE,
     /** A join token's key signed the joiner's statement. */
     TOKEN

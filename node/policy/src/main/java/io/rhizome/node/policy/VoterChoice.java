@@ -49,7 +49,7 @@ public final class VoterChoice {
   /**
    * A possible voter.
    *
-   * @param site its admitted site; empty if unknown
+   * @param site its enrolled site; empty if unknown
    * @param usableNanos how long the caller has seen it usable
    */
   public record Candidate(NodeId id, String site, long usableNanos, Handicap handicap) {}

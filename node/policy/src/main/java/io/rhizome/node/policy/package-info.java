@@ -11,7 +11,7 @@
  * have the change. On a follower: {@code FollowerPolicyStore} -> a voter's {@code
  * PolicyFeedService}. On a voter: {@code AtomixPolicyStore} -> {@code Proposer} -> Raft, through
  * {@code RaftDispatcher} -> {@code PolicyReplica} -> {@code PolicyMachine}. The change spreads:
- * {@code ShownPolicy} -> {@code PolicyFeed} -> a {@code FollowerStream} to each follower.
+ * {@code PolicyPublisher} -> {@code PolicyFeed} -> a {@code FollowerStream} to each follower.
  */
 @NullMarked
 package io.rhizome.node.policy;

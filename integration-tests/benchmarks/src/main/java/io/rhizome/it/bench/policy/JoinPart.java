@@ -137,7 +137,7 @@ final class JoinPart implements AutoCloseable {
       for (int i = 1; i <= INITIAL_NODES; i++) {
         ManagedChannel channel = channel(i, key);
         open.add(channel);
-        await(() -> admitted(channel));
+        await(() -> enrolled(channel));
       }
       long before = version(2);
       Process command =
@@ -151,7 +151,7 @@ final class JoinPart implements AutoCloseable {
       for (int i = 1; i <= INITIAL_NODES; i++) {
         ManagedChannel again = channel(i, key);
         open.add(again);
-        await(() -> !admitted(again));
+        await(() -> !enrolled(again));
       }
       double seconds = (System.nanoTime() - acknowledged) / 1e9;
       if (command.waitFor() != 0) {
@@ -171,8 +171,8 @@ final class JoinPart implements AutoCloseable {
         .build();
   }
 
-  /** Returns true if the channel can call a method restricted to admitted nodes. */
-  private static boolean admitted(ManagedChannel channel) {
+  /** Returns true if the channel can call a method restricted to enrolled nodes. */
+  private static boolean enrolled(ManagedChannel channel) {
     try {
       var unused =
           JoinServiceGrpc.newBlockingStub(channel)

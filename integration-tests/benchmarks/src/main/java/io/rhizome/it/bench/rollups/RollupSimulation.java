@@ -7,7 +7,7 @@ import io.rhizome.mesh.v1.FeedPage;
 import io.rhizome.mesh.v1.HistoryQuery;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
-import io.rhizome.node.observability.reports.query.HistoryAnswers;
+import io.rhizome.node.observability.reports.query.HistoryQueries;
 import io.rhizome.node.observability.reports.query.ReportReader;
 import io.rhizome.node.observability.reports.rollup.Rollups;
 import io.rhizome.node.protocol.reports.OpenMinute;
@@ -264,7 +264,7 @@ public final class RollupSimulation {
         node(name).self.id(), ownersAt(name), holders, nowMillis(), Runnable::run);
   }
 
-  private <T> CompletableFuture<T> ask(String name, NodeId id, Function<HistoryAnswers, T> query) {
+  private <T> CompletableFuture<T> ask(String name, NodeId id, Function<HistoryQueries, T> query) {
     SimReportingNode holder = node(id);
     return reaches(node(name), holder)
         ? CompletableFuture.completedFuture(

@@ -5,7 +5,7 @@ import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.observability.reports.history.History;
-import io.rhizome.node.observability.reports.query.HistoryAnswers;
+import io.rhizome.node.observability.reports.query.HistoryQueries;
 import io.rhizome.node.observability.reports.rollup.MemberEvents;
 import io.rhizome.node.observability.reports.rollup.Rollups;
 import io.rhizome.node.protocol.reports.OpenMinute;
@@ -85,7 +85,7 @@ final class SimReportingNode {
             .build());
   }
 
-  HistoryAnswers answers(ReportOwners owners) {
-    return new HistoryAnswers(history, owners, rollups::firstMinute);
+  HistoryQueries answers(ReportOwners owners) {
+    return new HistoryQueries(history, owners, rollups::firstMinute);
   }
 }

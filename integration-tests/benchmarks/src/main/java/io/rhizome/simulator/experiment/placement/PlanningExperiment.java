@@ -51,7 +51,7 @@ final class PlanningExperiment implements SiteNetwork {
     List<NodeId> ids =
         IntStream.range(0, nodes).mapToObj(number -> SimNode.idOf("n" + number)).toList();
     for (NodeId id : ids) {
-      policy.admitNode();
+      policy.enrollNode();
       held.put(id, new LinkedHashMap<>());
     }
     Random random = new Random(seed);

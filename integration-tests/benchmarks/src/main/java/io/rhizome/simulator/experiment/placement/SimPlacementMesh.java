@@ -72,7 +72,7 @@ final class SimPlacementMesh {
   void start(String region) {
     String host = "s" + simulation.seed() + "n" + regionsByHost.size();
     regionsByHost.add(region);
-    policy.admitNode();
+    policy.enrollNode();
     List<Endpoint> seeds =
         nodes().stream().limit(SEEDS).map(node -> node.gossip.endpoint()).toList();
     SimPlacementNode node = new SimPlacementNode(this, host, region, memorySlots, seeds);

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 
 /** The Placement documents of a simulated mesh. All nodes see a change at once. */
 final class SimPlacementPolicy implements PlacementPolicy {
-  /** The maximum number of resources in the policy store. Each admitted node counts as one. */
+  /** The maximum number of resources in the policy store. Each enrolled node counts as one. */
   static final int MAX_RESOURCES = 10_000;
 
   static final String ALL_MODELS = "*";
@@ -20,7 +20,7 @@ final class SimPlacementPolicy implements PlacementPolicy {
   private final Map<String, PlacementRule> rules = new LinkedHashMap<>();
   private int nodes;
 
-  void admitNode() {
+  void enrollNode() {
     nodes++;
     checkLimit();
   }

@@ -22,7 +22,7 @@ import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.enrollment.EntryBody;
 import io.rhizome.node.policy.enrollment.Proposals;
-import io.rhizome.node.policy.origins.AdmissionExchange;
+import io.rhizome.node.policy.origins.EnrollmentExchange;
 import io.rhizome.storm.agent.TamperHooks;
 import io.rhizome.storm.jvm.Host;
 import io.rhizome.storm.jvm.VirtualProcess;
@@ -158,7 +158,7 @@ public final class Thief {
     if (truth instanceof FindVotersResponse answer) {
       world.reached("a dishonest member lies about the members");
       return answer.toBuilder()
-          .setAdmissions(ByteString.copyFrom(AdmissionExchange.encode(withForgery(node, policy))))
+          .setEnrollments(ByteString.copyFrom(EnrollmentExchange.encode(withForgery(node, policy))))
           .build();
     }
     ByteString part = (ByteString) truth;

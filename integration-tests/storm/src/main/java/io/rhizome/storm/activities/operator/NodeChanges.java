@@ -91,7 +91,7 @@ final class NodeChanges {
   }
 
   private void join(MeshNode node) throws Exception {
-    long admitted = commands.newestVersion();
+    long enrolled = commands.newestVersion();
     String token =
         commands
             .run(
@@ -111,10 +111,10 @@ final class NodeChanges {
     commands.repeat(via -> new Program(world, node.host(), words), failed -> false);
     node.pin(ids.read(node));
     if (random.nextBoolean()) {
-      new FirstDownload(stage, node, admitted).interrupt(random);
+      new FirstDownload(stage, node, enrolled).interrupt(random);
     }
     startWithoutPolicy(node);
-    stage.admit(node);
+    stage.enroll(node);
     world.reached("a node joins");
     certify(node);
   }

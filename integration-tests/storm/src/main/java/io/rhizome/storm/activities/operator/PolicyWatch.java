@@ -222,7 +222,7 @@ final class PolicyWatch {
     Paths paths = new Paths(stage, since);
     return !paths.wasDown(node)
         && voterSets().stream()
-            .allMatch(voters -> paths.reachesMajority(node, admitted(voters), voters.size()));
+            .allMatch(voters -> paths.reachesMajority(node, enrolled(voters), voters.size()));
   }
 
   private List<List<String>> voterSets() {
@@ -234,7 +234,7 @@ final class PolicyWatch {
         .toList();
   }
 
-  private List<MeshNode> admitted(List<String> voters) {
+  private List<MeshNode> enrolled(List<String> voters) {
     return voters.stream()
         .map(ids::node)
         .flatMap(Optional::stream)
@@ -248,7 +248,7 @@ final class PolicyWatch {
         .filter(Sight::leads)
         .max(Comparator.comparingLong(sight -> sight.status.path("term").asLong()))
         .map(Sight::voters)
-        .filter(voters -> admitted(voters).size() - 1 > voters.size() / 2)
+        .filter(voters -> enrolled(voters).size() - 1 > voters.size() / 2)
         .isPresent();
   }
 
@@ -270,7 +270,7 @@ final class PolicyWatch {
     Sight leader = leaders.get(0);
     int wanted = stage.isSmall() ? 1 : WANTED_VOTERS;
     if (leader.voters().size() != wanted
-        || admitted(leader.voters()).size() != wanted
+        || enrolled(leader.voters()).size() != wanted
         || leader.version() < ledger.newestAt(world.now())) {
       unmet.add("the leader lacks its voters or an acknowledged version: " + leader.status);
     }

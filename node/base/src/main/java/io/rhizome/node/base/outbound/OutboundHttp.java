@@ -74,19 +74,19 @@ public final class OutboundHttp implements AutoCloseable {
   }
 
   /** Posts a body, and returns the answer within {@code limit}. */
-  public HttpAnswer post(HttpTarget target, String contentType, byte[] body, Duration limit)
+  public PostResponse post(HttpTarget target, String contentType, byte[] body, Duration limit)
       throws IOException, InterruptedException {
     RequestHeadersBuilder headers =
         RequestHeaders.builder(HttpMethod.POST, "/").set(HttpHeaderNames.CONTENT_TYPE, contentType);
     try (IncomingResponse response = send(target, headers, body, limit, limit)) {
-      return new HttpAnswer(response.status(), retryAfter(response), startOfBody(response));
+      return new PostResponse(response.status(), retryAfter(response), startOfBody(response));
     }
   }
 
   /** The status stands even if the body breaks off: the server has the request. */
   private static byte[] startOfBody(IncomingResponse response) {
     try {
-      return response.readNBytes(HttpAnswer.MAX_BODY_BYTES);
+      return response.readNBytes(PostResponse.MAX_BODY_BYTES);
     } catch (IOException brokenOff) {
       return new byte[0];
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.queue;
 
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import java.time.Duration;
 
 /**
@@ -39,7 +39,7 @@ public record Receipt(Outcome outcome, String reason, Duration pause, boolean to
   }
 
   /** Interprets an HTTP answer. A status of 4xx is a refusal, unless it asks for patience. */
-  public static Receipt of(HttpAnswer answer) {
+  public static Receipt of(PostResponse answer) {
     if (answer.accepted()) {
       return ACCEPTED;
     }

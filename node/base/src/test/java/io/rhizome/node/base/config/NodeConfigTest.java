@@ -326,7 +326,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void rejectsLabelsThatAdmissionAssigns() {
+  void rejectsLabelsThatEnrollmentAssigns() {
     refused("labels:\n  site: berlin\n", ":2: label 'site' comes from the roster");
   }
 

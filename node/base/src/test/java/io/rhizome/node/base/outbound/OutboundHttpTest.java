@@ -53,12 +53,12 @@ class OutboundHttpTest {
     return open(new OutboundHttp(environment, TestRuntimes.withWall(CLOCK)));
   }
 
-  private HttpAnswer post(URI url, String ca) throws Exception {
+  private PostResponse post(URI url, String ca) throws Exception {
     return http.post(new HttpTarget(url, ca, Map.of()), "text/plain", new byte[] {1}, LIMIT);
   }
 
   /** Posts to a server that answers with exactly this text. */
-  private HttpAnswer postAnsweredWith(String response) throws Exception {
+  private PostResponse postAnsweredWith(String response) throws Exception {
     ServerSocket server = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
     var unused =
         CompletableFuture.runAsync(
@@ -131,7 +131,7 @@ class OutboundHttpTest {
           }
         };
 
-    HttpAnswer answer = post(server.url("/"), "");
+    PostResponse answer = post(server.url("/"), "");
 
     assertThat(answer.status()).isEqualTo(400);
     assertThat(answer.body()).hasSize(64 << 10);

@@ -4,7 +4,7 @@ package io.rhizome.node.base.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ class QueueSenderTest {
   private final Path directory;
   private final DiskQueue queue;
   private final QueueSender sender;
-  private Function<List<String>, HttpAnswer> receiver = QueueSenderTest::refuseBad;
+  private Function<List<String>, PostResponse> receiver = QueueSenderTest::refuseBad;
   private int messages;
   private long nowNanos;
 
@@ -44,7 +44,7 @@ class QueueSenderTest {
           @Override
           public Receipt deliver(List<byte[]> records) {
             List<String> texts = records.stream().map(one -> new String(one, UTF_8)).toList();
-            HttpAnswer answer = receiver.apply(texts);
+            PostResponse answer = receiver.apply(texts);
             messages++;
             arrived.addAll(answer.accepted() ? texts : List.of());
             return Receipt.of(answer);
@@ -60,8 +60,8 @@ class QueueSenderTest {
             () -> nowNanos);
   }
 
-  private static HttpAnswer refuseBad(List<String> texts) {
-    return HttpAnswer.of(texts.stream().anyMatch(text -> text.startsWith("bad")) ? 400 : 204);
+  private static PostResponse refuseBad(List<String> texts) {
+    return PostResponse.of(texts.stream().anyMatch(text -> text.startsWith("bad")) ? 400 : 204);
   }
 
   private void append(List<String> texts) throws IOException {
@@ -82,7 +82,7 @@ class QueueSenderTest {
   @ParameterizedTest
   @ValueSource(ints = {301, 400, 401, 404, 409, 413, 422, 429, 500})
   void aReceiverThatTakesNothingLosesNothingAndThenGetsAllInOrder(int status) throws Exception {
-    receiver = texts -> HttpAnswer.of(status);
+    receiver = texts -> PostResponse.of(status);
     append(numbered("r", 20));
     run(600);
 
@@ -133,7 +133,7 @@ class QueueSenderTest {
 
   @Test
   void manyRefusedRecordsInARowDoNotBlockOneThatWasRefusedInAnOutage() throws Exception {
-    receiver = texts -> HttpAnswer.of(400);
+    receiver = texts -> PostResponse.of(400);
     append(Stream.concat(numbered("bad", 20).stream(), Stream.of("a")).toList());
     run(600);
 
@@ -146,7 +146,7 @@ class QueueSenderTest {
   @ParameterizedTest
   @ValueSource(ints = {413, 429, 503})
   void waitsAsLongAsRetryAfterSays(int status) throws Exception {
-    receiver = texts -> new HttpAnswer(status, Duration.ofSeconds(40), new byte[0]);
+    receiver = texts -> new PostResponse(status, Duration.ofSeconds(40), new byte[0]);
     append(List.of("a"));
     run(1);
     append(List.of("b"));
@@ -160,7 +160,7 @@ class QueueSenderTest {
 
   @Test
   void waitsFiveMinutesAtMostAndNoLongerIfTheClockIsSetBack() throws Exception {
-    receiver = texts -> new HttpAnswer(503, Duration.ofSeconds(Long.MAX_VALUE), new byte[0]);
+    receiver = texts -> new PostResponse(503, Duration.ofSeconds(Long.MAX_VALUE), new byte[0]);
     append(List.of("a"));
     run(301);
     assertThat(messages).isEqualTo(2);
@@ -179,7 +179,7 @@ class QueueSenderTest {
       all.add((random.nextInt(3) == 0 ? "bad" : "good") + i);
       append(List.of(all.get(i)));
       int status = List.of(0, 400, 404, 503).get(random.nextInt(4));
-      receiver = texts -> status == 0 ? refuseBad(texts) : HttpAnswer.of(status);
+      receiver = texts -> status == 0 ? refuseBad(texts) : PostResponse.of(status);
       run(random.nextInt(8));
     }
     receiver = QueueSenderTest::refuseBad;

@@ -28,8 +28,8 @@ final class DeadNode {
     if (!names.present(EnrollmentKind.REVOKED.text(), name).isEmpty()) {
       return Optional.empty();
     }
-    Resource admission = names.enrolled(EnrollmentKind.NODE, name);
-    String id = admission.key().name();
+    Resource enrollment = names.enrolled(EnrollmentKind.NODE, name);
+    String id = enrollment.key().name();
     List<String> ofSite = SiteCommand.nodesAt(site, view);
     List<String> up =
         view.requireNodes().stream()
@@ -52,6 +52,6 @@ final class DeadNode {
           "--replace: all nodes of site %s are away, so perhaps only its link is down; if %s is dead, add --force"
               .formatted(site, name));
     }
-    return Optional.of(EntryBody.parse(admission.key(), admission.body()));
+    return Optional.of(EntryBody.parse(enrollment.key(), enrollment.body()));
   }
 }

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.access;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.policy.PolicySnapshot;
-import io.rhizome.node.policy.enrollment.Handover;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.node.policy.resources.CanonicalJson;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.store.Digest;
@@ -58,7 +58,7 @@ record KnownVersions(List<ModelSignature> unseen, List<ModelSignature> all) {
   }
 
   static boolean isId(String text) {
-    return text.matches("[0-9a-f]{64}") && Handover.mayBeManifest(Digest.parse(text));
+    return text.matches("[0-9a-f]{64}") && SignatureHandover.mayBeManifest(Digest.parse(text));
   }
 
   /** Returns whether a text names a version, as NAME, NAME:VERSION or by its id. */

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome operator add}: admits a further operator key. */
+/** {@code rhizome operator add}: enrolls a further operator key. */
 @Command(
     name = "add",
     description = {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome operator ls}: lists the admitted operators. */
+/** {@code rhizome operator ls}: lists the enrolled operators. */
 @Command(name = "ls", description = "List the operators. A * marks the key in use.")
 final class OperatorListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -18,8 +18,8 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.EntryBody;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.OperatorTrust;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.store.Digest;
 import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.text.ConfigException;
@@ -51,8 +51,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome operator replace}: admits a new key, and revokes the caller's with a handover. The
- * new key waits in a file of its own until the last step, so a repeated command continues with it.
+ * {@code rhizome operator replace}: enrolls a new key, and revokes the caller's with a handover.
+ * The new key waits in a file of its own until the last step, so a repeated command continues with
+ * it.
  */
 @Command(
     name = "replace",
@@ -64,7 +65,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
   /** Nodes learn of the new key within seconds. */
   private static final int SIGNING_ATTEMPTS = 3;
 
-  /** A thief may admit further operators while the command revokes the known ones. */
+  /** A thief may enroll further operators while the command revokes the known ones. */
   private static final int MAX_SWEEPS = 8;
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -122,7 +123,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
         throw new ConfigException(
             "the name '%s' is another operator's; choose another".formatted(name));
       }
-      Change unusedCheckOfName = admission(old);
+      Change unusedCheckOfName = enrollment(old);
       found = plan(view, names, oldId);
       if (dryRun) {
         return finish(old, "would replace your key", view.snapshot().version());
@@ -131,7 +132,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
         throw new ConfigException("nothing was changed; confirm at a terminal, or pass --yes");
       }
       if (!resumed) {
-        view.propose(List.of(admission(Identity.loadOrCreate(draft))));
+        view.propose(List.of(enrollment(Identity.loadOrCreate(draft))));
       }
     }
     Identity next = Identity.load(draft);
@@ -150,7 +151,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
         version);
   }
 
-  /** Signs with the new key if an interrupted command has admitted it. */
+  /** Signs with the new key if an interrupted command has enrolled it. */
   private boolean resume(Identity old, Path draft) throws IOException {
     if (!Files.exists(draft)) {
       return false;
@@ -171,7 +172,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
     return false;
   }
 
-  private Change admission(Identity key) {
+  private Change enrollment(Identity key) {
     try {
       return Change.put(
           EnrollmentKind.OPERATOR.key(key.nodeId()),
@@ -198,7 +199,9 @@ final class OperatorReplaceCommand implements Callable<Integer> {
       RevocationEffects.grantsOf(oldId::equals, view).forEach(grant -> keptGrants.add(grant.key()));
       List<Digest> needed = known.unseen().stream().map(MeshSignatures::idOf).toList();
       int room =
-          Handover.MAX_KEPT - view.snapshot().list(EnrollmentKind.OPERATOR.text()).size() - 1;
+          SignatureHandover.MAX_KEPT
+              - view.snapshot().list(EnrollmentKind.OPERATOR.text()).size()
+              - 1;
       if (needed.size() > room) {
         throw new ConfigException(
             "absent nodes would lose models or a release, because they hold %d versions, and a revocation keeps %d; wait for them to return"
@@ -275,7 +278,7 @@ final class OperatorReplaceCommand implements Callable<Integer> {
 
   /**
    * Returns the operators to revoke. After a leak, one stays only if it is kept, founded the mesh,
-   * or was admitted by one that stays. A thief's keys could otherwise vouch for each other.
+   * or was enrolled by one that stays. A thief's keys could otherwise vouch for each other.
    */
   private Set<String> leaving(PolicyView view, String oldId) {
     Collection<Resource> operators = view.snapshot().list(EnrollmentKind.OPERATOR.text()).values();

@@ -33,7 +33,7 @@ final class OperatorRestoreCommand implements Callable<Integer> {
     OperatorRestore restore = OperatorRestore.begin(policy.node, spec.commandLine().getErr());
     requireReplaceable(policy.node.operator.file());
     restore.requireMajority();
-    OperatorRestore.Restored restored = restore.admitKey();
+    OperatorRestore.Restored restored = restore.enrollKey();
     spec.commandLine()
         .getOut()
         .println(

@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome operator recovery-code}: admits a new recovery code, and revokes the old. */
+/** {@code rhizome operator recovery-code}: enrolls a new recovery code, and revokes the old. */
 @Command(
     name = "recovery-code",
     description = {
@@ -73,7 +73,7 @@ final class RecoveryCodeCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Admits a code and revokes the old in one commit. Returns the policy version. */
+  /** Enrolls a code and revokes the old in one commit. Returns the policy version. */
   static long commit(NodeOption node, PolicyView view, RecoveryCode code) throws IOException {
     Roster.Entry entry = code.operator();
     List<Change> changes = new ArrayList<>();

@@ -72,7 +72,7 @@ final class Revocation {
         .changes(view.snapshot(), entry);
   }
 
-  /** Deletes the tokens of some operators, which admit nobody once those are revoked. */
+  /** Deletes the tokens of some operators, which enroll nobody once those are revoked. */
   static void deleteTokens(PolicyView view, Predicate<String> makers) {
     List<Change> deletions =
         view.snapshot().list(EnrollmentKind.TOKEN.text()).values().stream()
@@ -119,9 +119,9 @@ final class Revocation {
    */
   static boolean finish(PolicyOption policy, PolicyView view, String name, PrintWriter out) {
     PolicyNames names = new PolicyNames(view);
-    boolean admitted = !names.present(EnrollmentKind.NODE.text(), name).isEmpty();
+    boolean enrolled = !names.present(EnrollmentKind.NODE.text(), name).isEmpty();
     Optional<Resource> unfinished =
-        admitted
+        enrolled
             ? Optional.empty()
             : names.present(EnrollmentKind.REVOKED.text(), name).stream()
                 .filter(revoked -> revoked.version() > view.version(EnrollmentKind.MESH_KEY.only()))

@@ -93,7 +93,7 @@ public final class RevokeCommand implements Callable<Integer> {
               .toList();
       long version = dryRun ? view.snapshot().version() : commit(nodes, id, changes);
       List<String> effects =
-          new ArrayList<>(RevocationEffects.ofNode(id, dryRun ? nodes : stillAdmitted(nodes, id)));
+          new ArrayList<>(RevocationEffects.ofNode(id, dryRun ? nodes : stillEnrolled(nodes, id)));
       frozen.filter(warning -> dryRun).ifPresent(effects::add);
       effects.addAll(queues);
       print(entry.key(), names.text(entry.key()), version, effects);
@@ -134,7 +134,7 @@ public final class RevokeCommand implements Callable<Integer> {
   }
 
   /** Leaves out the nodes that other commands have revoked meanwhile, if policy can be read. */
-  private List<NodeInfo> stillAdmitted(List<NodeInfo> nodes, String revoked) {
+  private List<NodeInfo> stillEnrolled(List<NodeInfo> nodes, String revoked) {
     try (PolicyView now = policy.openExcerpt()) {
       return nodes.stream()
           .filter(

@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome node rights}: shows or changes the rights of admitted nodes. Others refuse a voter
+ * {@code rhizome node rights}: shows or changes the rights of enrolled nodes. Others refuse a voter
  * without the right at once, which could cost the majority. A voter's right is therefore first
  * marked as ending, and taken only after the leader has moved its vote.
  */
@@ -156,7 +156,7 @@ public final class RightsCommand implements Callable<Integer> {
                   Change.put(key, EntryBody.of(node.withRights(wanted)), view.version(key)));
             }
           });
-      ExcerptIndex.splitAdmissions(changes).forEach(view::propose);
+      ExcerptIndex.splitEnrollments(changes).forEach(view::propose);
       return voting;
     }
   }
@@ -164,7 +164,7 @@ public final class RightsCommand implements Callable<Integer> {
   /** The voters check this too, but only at the last of several commits. */
   private void requireAnotherThatMayVote(PolicyView view, Collection<ResourceKey> chosen) {
     if (limits.noVote
-        && admitted(view).stream()
+        && enrolled(view).stream()
             .filter(node -> !chosen.contains(node.key()))
             .noneMatch(node -> entry(node).rights().vote() == Vote.YES)) {
       throw new ConfigException("no node that may vote would be left; name fewer nodes");
@@ -176,7 +176,7 @@ public final class RightsCommand implements Callable<Integer> {
     SortedMap<ResourceKey, Roster.Entry> chosen = new TreeMap<>();
     if (nodes.isEmpty() || !sites.isEmpty()) {
       Pattern pattern = Glob.compile(sites);
-      for (Resource node : admitted(view)) {
+      for (Resource node : enrolled(view)) {
         Roster.Entry entry = entry(node);
         String site = entry.labels().get("site");
         if (sites.isEmpty() || (site != null && pattern.matcher(site).matches())) {
@@ -195,7 +195,7 @@ public final class RightsCommand implements Callable<Integer> {
     return chosen;
   }
 
-  private static Collection<Resource> admitted(PolicyView view) {
+  private static Collection<Resource> enrolled(PolicyView view) {
     return view.snapshot().list(EnrollmentKind.NODE.text()).values();
   }
 

@@ -118,7 +118,7 @@ final class SiteAddCommand implements Callable<Integer> {
       throw new ConfigException("--force needs --replace");
     }
     Instant until = Instant.now().plus(Expiry.after(expires));
-    int status = admit(err);
+    int status = enroll(err);
     if (status != 0 || dryRun) {
       return status;
     }
@@ -169,7 +169,7 @@ final class SiteAddCommand implements Callable<Integer> {
    * The token is made first, so that it keeps the node's labels and rights if the command is
    * interrupted.
    */
-  private int admit(PrintWriter err) throws Exception {
+  private int enroll(PrintWriter err) throws Exception {
     TokenCreateCommand token = new TokenCreateCommand();
     token.spec = spec;
     token.policy = policy;

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
     description = "Add, list and remove the sites of a fleet.",
     subcommands = {SiteAddCommand.class, SiteListCommand.class, SiteRemoveCommand.class})
 public final class SiteCommand extends CommandGroup {
-  /** The ids of the nodes that are admitted to a site. */
+  /** The ids of the nodes that are enrolled to a site. */
   static List<String> nodesAt(String site, PolicyView view) {
     return view.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
         .filter(node -> site.equals(EntryBody.parse(node.key(), node.body()).labels().get("site")))

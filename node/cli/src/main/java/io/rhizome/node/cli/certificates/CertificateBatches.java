@@ -96,7 +96,7 @@ final class CertificateBatches {
         .forEach(room::take);
     records.written().forEach(room::take);
     Renewers renewers = view.renewers();
-    Set<String> reserved = AdvertisedHosts.reservedFor(renewers.admitted());
+    Set<String> reserved = AdvertisedHosts.reservedFor(renewers.enrolled());
     List<Change> changes = new ArrayList<>();
     Map<NodeId, Set<String>> issued = new TreeMap<>();
     while (!waiting.isEmpty()) {

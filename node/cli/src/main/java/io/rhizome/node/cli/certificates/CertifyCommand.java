@@ -157,8 +157,8 @@ public final class CertifyCommand implements Callable<Integer> {
       Function<Roster.Entry, MeshAuthority> authority =
           change.isUnderWay() ? change.signers() : onlyAuthority(directory, view, up);
       List<CertificateBatches.Request> requests = new ArrayList<>();
-      for (Resource admission : chosen) {
-        Roster.Entry node = EntryBody.parse(admission.key(), admission.body());
+      for (Resource enrollment : chosen) {
+        Roster.Entry node = EntryBody.parse(enrollment.key(), enrollment.body());
         requests.add(
             new CertificateBatches.Request(
                 node,

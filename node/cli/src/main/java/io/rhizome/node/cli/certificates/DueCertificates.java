@@ -3,8 +3,8 @@ package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.CertificateExpiry;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -61,10 +61,11 @@ final class DueCertificates {
       return true;
     }
     X509Certificate certificate = NodeCertificate.parse(node, issued.body()).decode();
-    Optional<HostTerms> terms = HostTerms.of(certificate);
-    return renewers.areLacking(node, terms.map(HostTerms::renewers).orElse(List.of()))
+    Optional<HostCertificates> hostCertificates = HostCertificates.of(certificate);
+    return renewers.areLacking(
+            node, hostCertificates.map(HostCertificates::renewers).orElse(List.of()))
         || !HostNames.includes(
-            terms.map(series -> series.first().get(0)).orElse(certificate), siteName);
+            hostCertificates.map(series -> series.first().get(0)).orElse(certificate), siteName);
   }
 
   /**

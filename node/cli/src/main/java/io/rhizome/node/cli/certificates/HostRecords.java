@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 final class HostRecords {
   private final PolicySnapshot policy;
   private final ToLongFunction<List<Change>> commit;
-  private final Set<String> admitted;
+  private final Set<String> enrolled;
   private final Map<ResourceKey, Stored> stored = new TreeMap<>();
   private final Map<ResourceKey, Change> written = new TreeMap<>();
 
@@ -43,7 +43,7 @@ final class HostRecords {
   HostRecords(PolicySnapshot policy, ToLongFunction<List<Change>> commit) {
     this.policy = policy;
     this.commit = commit;
-    admitted =
+    enrolled =
         policy.list(EnrollmentKind.NODE.text()).keySet().stream()
             .map(key -> HostNames.stableLabel(NodeId.parse(key.name())))
             .collect(Collectors.toSet());
@@ -95,7 +95,7 @@ final class HostRecords {
 
   private void write(ResourceKey key, Map<NodeId, Set<String>> hosts) {
     Stored before = stored.getOrDefault(key, Stored.ABSENT);
-    CertifiedHosts next = before.hosts().onlyOf(admitted);
+    CertifiedHosts next = before.hosts().onlyOf(enrolled);
     for (Map.Entry<NodeId, Set<String>> node : hosts.entrySet()) {
       CertifiedHosts more = next.with(node.getKey(), node.getValue());
       if (more.body().length() <= PolicyLimits.MAX_BODY_BYTES) {

@@ -3,8 +3,8 @@ package io.rhizome.node.cli.certificates;
 
 import com.google.common.net.InternetDomainName;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -81,8 +81,8 @@ record NewAuthority(Path directory, List<String> named, PrintWriter err) {
     return policy.list(NodeCertificate.KIND).values().stream()
         .max(Comparator.comparingLong(Resource::version))
         .map(issued -> NodeCertificate.parse(NodeId.parse(issued.key().name()), issued.body()))
-        .flatMap(issued -> HostTerms.of(issued.decode()))
-        .flatMap(terms -> NameScope.in(terms.authority()));
+        .flatMap(issued -> HostCertificates.of(issued.decode()))
+        .flatMap(hostCertificates -> NameScope.in(hostCertificates.authority()));
   }
 
   private static List<String> hostsInUse(PolicySnapshot policy, List<NodeInfo> up) {

@@ -71,7 +71,7 @@ public final class ReplaceAuthorityCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     AuthorityChange change = new AuthorityChange(policy.node.operator.file().resolveSibling(""));
     try (PolicyView view = policy.open()) {
-      Collection<Roster.Entry> nodes = view.renewers().admitted();
+      Collection<Roster.Entry> nodes = view.renewers().enrolled();
       if (!finish && patterns.isEmpty()) {
         begin(change, view);
       } else if (change.isUnderWay()) {

@@ -10,9 +10,9 @@ import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.OperatorTrust;
 import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.security.PublicKey;
@@ -23,12 +23,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Makes the {@link Handover} in the revocation of an operator. */
+/** Makes the {@link SignatureHandover} in the revocation of an operator. */
 public final class Handovers {
   private Handovers() {}
 
   /** Returns the handovers of a policy. */
-  public static Stream<Handover> in(PolicySnapshot policy) {
+  public static Stream<SignatureHandover> in(PolicySnapshot policy) {
     return policy.list(EnrollmentKind.REVOKED.text()).values().stream()
         .flatMap(
             revoked ->
@@ -47,7 +47,7 @@ public final class Handovers {
    * Signs a handover. It keeps the present epoch and the operators that stay, without which an
    * absent node could not follow the mesh, and then as many of the manifests as fit.
    */
-  public static Handover sign(
+  public static SignatureHandover sign(
       PolicyView view,
       PublicKey revoked,
       Identity heir,
@@ -56,7 +56,7 @@ public final class Handovers {
     List<Digest> kept = new ArrayList<>();
     if (view.epoch() > 0) {
       kept.add(
-          Handover.subjectOf(
+          SignatureHandover.subjectOf(
               new EpochStatement(
                   view.mesh(),
                   view.epoch(),
@@ -66,9 +66,10 @@ public final class Handovers {
     }
     view.snapshot().list(EnrollmentKind.OPERATOR.text()).keySet().stream()
         .filter(key -> !leaving.contains(key.name()))
-        .forEach(key -> kept.add(Handover.subjectOf(NodeId.parse(key.name()))));
+        .forEach(key -> kept.add(SignatureHandover.subjectOf(NodeId.parse(key.name()))));
     kept.addAll(manifests);
-    return Handover.sign(revoked, heir, kept.stream().distinct().limit(Handover.MAX_KEPT).toList());
+    return SignatureHandover.sign(
+        revoked, heir, kept.stream().distinct().limit(SignatureHandover.MAX_KEPT).toList());
   }
 
   /** Lets a committed revocation keep further manifests. Returns those that it does not keep. */
@@ -90,7 +91,7 @@ public final class Handovers {
         trust.handoverOf(NodeId.parse(id)).stream()
             .flatMap(old -> old.kept().stream())
             .filter(counts);
-    Handover next =
+    SignatureHandover next =
         sign(
             view,
             key,

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds out why today's policy lacks a credential that a backup of the same mesh has: an API key, a
- * join token, a certificate, or the admission of a node or an operator.
+ * join token, a certificate, or the enrollment of a node or an operator.
  */
 final class MissingCredentials {
   /** The reason why a credential is missing. */

@@ -30,7 +30,7 @@ import java.util.TreeMap;
 
 /**
  * Gives a machine an operator's key in exchange for the recovery code. The code's own key signs
- * only in memory, and admits a new key. So no disk has the code, and each can be revoked alone.
+ * only in memory, and enrolls a new key. So no disk has the code, and each can be revoked alone.
  */
 public final class OperatorRestore {
   /** A person gets this many tries at a terminal. The check is local, so it helps no guesser. */
@@ -56,16 +56,16 @@ public final class OperatorRestore {
   public static OperatorRestore begin(NodeOption node, PrintWriter err) throws IOException {
     OperatorRestore restore = new OperatorRestore(node, ask(node, err).key(), err);
     node.operator.signWith(restore.code);
-    boolean admitted;
+    boolean enrolled;
     try (PolicyView view = restore.open()) {
-      admitted = view.find(EnrollmentKind.OPERATOR.key(restore.code.nodeId())).isPresent();
+      enrolled = view.find(EnrollmentKind.OPERATOR.key(restore.code.nodeId())).isPresent();
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.PERMISSION_DENIED) {
         throw e;
       }
-      admitted = false;
+      enrolled = false;
     }
-    if (!admitted) {
+    if (!enrolled) {
       throw new ConfigException(
           "the recovery code has no typing error, but this node does not know it: it is another mesh's, a newer code has ended it, or the node was away since it was made");
     }
@@ -127,10 +127,10 @@ public final class OperatorRestore {
   }
 
   /**
-   * Admits a new key, and moves it to where commands look for one. The key is written under another
-   * name first, so that a repeated command continues with it.
+   * Enrolls a new key, and moves it to where commands look for one. The key is written under
+   * another name first, so that a repeated command continues with it.
    */
-  public Restored admitKey() throws IOException {
+  public Restored enrollKey() throws IOException {
     Path file = node.operator.file();
     Path draft = file.resolveSibling(file.getFileName() + ".next");
     Identity key = Identity.loadOrCreate(draft);

@@ -10,9 +10,9 @@ import io.rhizome.node.policy.certificates.CertifiedHosts;
 import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.EntryBody;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.ProtectionBody;
 import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
@@ -50,7 +50,7 @@ public final class PolicyNames {
         .resources()
         .values()
         .forEach(each -> add(each.key(), nameIn(each.key(), each.body())));
-    // A node's configured name may differ from the name it was admitted with.
+    // A node's configured name may differ from the name it was enrolled with.
     for (NodeInfo node : view.nodes()) {
       add(EnrollmentKind.NODE.key(node.getNodeId()), node.getLabelsOrDefault("name", ""));
     }
@@ -98,7 +98,7 @@ public final class PolicyNames {
             view.formerKeys().stream(),
             ProtectionBody.in(view.snapshot()).stream()
                 .flatMap(root -> root.operators().values().stream()),
-            Handovers.in(view.snapshot()).map(Handover::key))
+            Handovers.in(view.snapshot()).map(SignatureHandover::key))
         .flatMap(some -> some)
         .forEach(key -> keys.put(NodeId.ofPublicKey(key.getEncoded()).toString(), key));
     return keys;
@@ -175,13 +175,13 @@ public final class PolicyNames {
         .toList();
   }
 
-  /** The node or operator of that name or id; {@link ConfigException} if none is admitted. */
+  /** The node or operator of that name or id; {@link ConfigException} if none is enrolled. */
   public Resource enrolled(EnrollmentKind kind, String text) {
     if (view.snapshot().list(kind.text()).isEmpty()) {
       throw new ConfigException(
           "the mesh is still being founded, which takes seconds after its first start; try again");
     }
-    // Former keys may share a name, as after `node replace-key`. No id would admit one of them.
+    // Former keys may share a name, as after `node replace-key`. No id would enroll one of them.
     Optional<ResourceKey> key =
         present(kind.text(), text).isEmpty() ? Optional.empty() : find(kind.text(), text);
     return key.flatMap(view::find)

@@ -132,7 +132,7 @@ final class PolicyReconcileCommand implements Callable<Integer> {
 
   /**
    * A node forgets an operator that it has learned from a revocation once policy has that
-   * revocation. The command does not admit the operator, because a stolen node could name any key.
+   * revocation. The command does not enroll the operator, because a stolen node could name any key.
    */
   private static String describeLoss(Resource operator) {
     String name = EntryBody.parse(operator.key(), operator.body()).name();

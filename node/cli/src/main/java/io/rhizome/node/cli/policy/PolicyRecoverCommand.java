@@ -149,26 +149,26 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       if (restore != null) {
         (json ? spec.commandLine().getErr() : spec.commandLine().getOut())
             .println(
-                repeat(restore::admitKey, "no operator key was made", "rhizome operator restore")
+                repeat(restore::enrollKey, "no operator key was made", "rhizome operator restore")
                     .text());
       }
       return 0;
     }
   }
 
-  /** The signed epoch lets others follow the node. This makes its admission say so too. */
+  /** The signed epoch lets others follow the node. This makes its enrollment say so too. */
   private void grantVote(NodeInfo chosen, Identity key) throws IOException, InterruptedException {
     String name = NodeChoice.name(chosen);
-    ResourceKey admission = EnrollmentKind.NODE.key(chosen.getNodeId());
+    ResourceKey enrollment = EnrollmentKind.NODE.key(chosen.getNodeId());
     long unused =
         repeat(
             () -> {
               try (PolicyView view =
                   PolicyView.read(node, key, CallRetries.sleeping(line -> {}), true)) {
-                Resource old = view.find(admission).orElseThrow();
-                Roster.Entry entry = EntryBody.parse(admission, old.body());
+                Resource old = view.find(enrollment).orElseThrow();
+                Roster.Entry entry = EntryBody.parse(enrollment, old.body());
                 String body = EntryBody.of(entry.withRights(entry.rights().withVote(Vote.YES)));
-                return view.propose(List.of(Change.put(admission, body, old.version())));
+                return view.propose(List.of(Change.put(enrollment, body, old.version())));
               }
             },
             "its node has no right to vote",

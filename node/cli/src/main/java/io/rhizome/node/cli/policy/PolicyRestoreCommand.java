@@ -112,7 +112,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
                         + (cause == Cause.DELETED
                             ? " was deleted after the backup, and stays deleted"
                             : " is not restored, because it may have been deleted after the backup; if a recovery lost it, pass --credentials")));
-    plan.readmitted()
+    plan.reenrolled()
         .forEach(
             key ->
                 warnings.add(

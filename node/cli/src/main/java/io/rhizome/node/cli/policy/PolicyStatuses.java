@@ -232,11 +232,11 @@ record PolicyStatuses(
     if (voters - here.getRevokedVotersCount() <= voters / 2) {
       return "a revoked voter cannot return, so run";
     }
-    List<String> admitted =
+    List<String> enrolled =
         missing.stream().filter(id -> !here.containsRevokedVoters(id)).map(this::name).toList();
     String which = missing.size() == 1 ? "it" : "one";
     return "bring %s back, or if that is lost for good"
-        .formatted(admitted.size() < missing.size() ? String.join(" or ", admitted) : which);
+        .formatted(enrolled.size() < missing.size() ? String.join(" or ", enrolled) : which);
   }
 
   private boolean mayVote(String id) {

@@ -180,7 +180,7 @@ public final class PolicyView implements AutoCloseable {
             : "");
   }
 
-  /** Returns whether a join token admits nobody, because its operator is revoked. */
+  /** Returns whether a join token enrolls nobody, because its operator is revoked. */
   public boolean hasEnded(Resource token) {
     return !makerOf(token).isEmpty() && OperatorTrust.of(snapshot()).isRevoked(makerOf(token));
   }

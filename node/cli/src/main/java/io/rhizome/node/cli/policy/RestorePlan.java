@@ -32,13 +32,13 @@ import java.util.stream.Stream;
  * @param steps the change for each resource
  * @param same the number of unchanged resources
  * @param withheld the credentials that stay missing, with the cause
- * @param readmitted the nodes and operators that the backup has revoked, and today's policy admits
+ * @param reenrolled the nodes and operators that the backup has revoked, and today's policy enrolls
  */
 record RestorePlan(
     SortedMap<ResourceKey, Step> steps,
     int same,
     SortedMap<ResourceKey, Cause> withheld,
-    List<ResourceKey> readmitted) {
+    List<ResourceKey> reenrolled) {
   /** The size budget for a proposal's changes, which leaves space for its proof. */
   private static final int COMMIT_BYTES = 44 << 10;
 
@@ -95,7 +95,7 @@ record RestorePlan(
             present.key(), new Step("deleted", Change.delete(present.key(), present.version())));
       }
     }
-    return new RestorePlan(steps, same, withheld, sameMesh ? readmitted(backup, now) : List.of());
+    return new RestorePlan(steps, same, withheld, sameMesh ? reenrolled(backup, now) : List.of());
   }
 
   /** Returns this plan without the credentials that the node knows as deleted, by KIND/NAME. */
@@ -109,10 +109,10 @@ record RestorePlan(
               kept.remove(key);
               left.put(key, Cause.DELETED);
             });
-    return new RestorePlan(kept, same, left, readmitted);
+    return new RestorePlan(kept, same, left, reenrolled);
   }
 
-  private static List<ResourceKey> readmitted(PolicySnapshot backup, PolicySnapshot now) {
+  private static List<ResourceKey> reenrolled(PolicySnapshot backup, PolicySnapshot now) {
     return backup.list(EnrollmentKind.REVOKED.text()).keySet().stream()
         .map(ResourceKey::name)
         .flatMap(id -> Stream.of(EnrollmentKind.NODE.key(id), EnrollmentKind.OPERATOR.key(id)))
@@ -164,7 +164,7 @@ record RestorePlan(
 
   /**
    * Splits the changes into commits within the size limits. Deletions come first, to free capacity.
-   * Admissions come last, in small commits of their own, so that leaves need not keep them.
+   * Enrollments come last, in small commits of their own, so that leaves need not keep them.
    */
   List<List<Change>> commits() {
     List<Change> ordered = new ArrayList<>();
@@ -174,7 +174,7 @@ record RestorePlan(
         .forEach(ordered::add);
     steps.values().stream()
         .map(Step::change)
-        .filter(change -> change.body() != null && !ExcerptIndex.putsAdmission(change))
+        .filter(change -> change.body() != null && !ExcerptIndex.putsEnrollment(change))
         .forEach(ordered::add);
     List<List<Change>> commits = new ArrayList<>();
     List<Change> commit = new ArrayList<>();
@@ -194,10 +194,10 @@ record RestorePlan(
       commits.add(commit);
     }
     commits.addAll(
-        ExcerptIndex.splitAdmissions(
+        ExcerptIndex.splitEnrollments(
             steps.values().stream()
                 .map(Step::change)
-                .filter(ExcerptIndex::putsAdmission)
+                .filter(ExcerptIndex::putsEnrollment)
                 .toList()));
     return commits;
   }

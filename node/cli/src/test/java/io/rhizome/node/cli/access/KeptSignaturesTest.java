@@ -11,8 +11,8 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.EntryBody;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.NodeInfo;
 import java.util.List;
@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Test;
 
 class KeptSignaturesTest {
   private static final Digest MODEL = Digest.sha256(new byte[] {1});
-  private static final Digest THIEF = Handover.subjectOf(Identity.generate().nodeId());
+  private static final Digest THIEF = SignatureHandover.subjectOf(Identity.generate().nodeId());
 
   private PolicySnapshot policy = PolicySnapshot.EMPTY;
 
   @Test
-  void aNodeCannotPassOffTheAdmissionOfAnOperatorAsItsModel() {
+  void aNodeCannotPassOffTheEnrollmentOfAnOperatorAsItsModel() {
     NodeInfo.Builder absent = NodeInfo.newBuilder();
     for (Digest id : List.of(MODEL, THIEF)) {
       absent.addModelsBuilder().setName("digits").setManifestId(id.toString());
@@ -54,7 +54,7 @@ class KeptSignaturesTest {
   }
 
   private void revoke(Identity key, Identity heir, Digest... kept) {
-    Handover handover = Handover.sign(key.publicKey(), heir, List.of(kept));
+    SignatureHandover handover = SignatureHandover.sign(key.publicKey(), heir, List.of(kept));
     put(EnrollmentKind.REVOKED.key(key.nodeId()), new RevokedBody("old", "", handover).text());
   }
 

@@ -38,7 +38,7 @@ class DueCertificatesTest {
   private Identity node;
 
   @BeforeEach
-  void admitANode() throws IOException {
+  void enrollANode() throws IOException {
     node = Identity.loadOrCreate(dir.resolve("node.key"));
     put(EnrollmentKind.NODE.key(node.nodeId()), "{}");
   }

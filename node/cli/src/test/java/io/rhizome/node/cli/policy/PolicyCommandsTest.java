@@ -222,8 +222,8 @@ class PolicyCommandsTest {
 
   @Test
   void showsAndAcceptsNamesInsteadOfNodeAndOperatorIds() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
-    admit("alice", "operator.key", EnrollmentKind.OPERATOR);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("alice", "operator.key", EnrollmentKind.OPERATOR);
 
     assertThat(proven("policy", "ls").out())
         .contains("Node/node-1 ")
@@ -237,7 +237,7 @@ class PolicyCommandsTest {
 
   @Test
   void revokesANodeByNameAndAuditsTheReason() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
     String reason = "stolen from the van while it stood in front of the warehouse".repeat(2);
 
     assertThat(proven("node", "revoke", "node-9").err()).contains("no node 'node-9' is enrolled");
@@ -253,7 +253,7 @@ class PolicyCommandsTest {
 
   @Test
   void aSignInIsRevokedOnlyIfItsCheckFitsOrItHasNone() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
     String zeros = "a".repeat(52);
     String other = "b" + zeros.substring(1);
 
@@ -286,8 +286,8 @@ class PolicyCommandsTest {
     assertThat(proven("policy", "ls", "Site").status()).isZero();
   }
 
-  /** Admits the key in the given file of the test directory. */
-  private void admit(String name, String keyFile, EnrollmentKind kind) throws IOException {
+  /** Enrolls the key in the given file of the test directory. */
+  private void enroll(String name, String keyFile, EnrollmentKind kind) throws IOException {
     Identity key = Identity.loadOrCreate(dir.resolve(keyFile));
     String body = EntryBody.of(Roster.Entry.of(name, key, new TreeMap<>()));
     commit(Change.put(kind.key(key.nodeId()), body, Change.ABSENT));
@@ -305,9 +305,9 @@ class PolicyCommandsTest {
 
   @Test
   void aSecondRunRotatesTheKeyThatAnInterruptedRevocationLeft() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
     for (String command : List.of("revoke", "retire")) {
-      admit(command + "d", command + ".key", EnrollmentKind.NODE);
+      enroll(command + "d", command + ".key", EnrollmentKind.NODE);
       NodeId id = Identity.load(dir.resolve(command + ".key")).nodeId();
       commit(
           Change.delete(EnrollmentKind.NODE.key(id), Change.ANY),
@@ -324,9 +324,9 @@ class PolicyCommandsTest {
 
   @Test
   void aSecondRunFinishesTheRevocationOfANodeThatHadTwoKeys() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
     for (String keyFile : List.of("old.key", "new.key")) {
-      admit("rekeyed", keyFile, EnrollmentKind.NODE);
+      enroll("rekeyed", keyFile, EnrollmentKind.NODE);
       NodeId id = Identity.load(dir.resolve(keyFile)).nodeId();
       commit(
           Change.delete(EnrollmentKind.NODE.key(id), Change.ANY),
@@ -342,7 +342,7 @@ class PolicyCommandsTest {
 
   @Test
   void aRollbackBringsBackNoCredential() throws Exception {
-    admit("box-7", "node.key", EnrollmentKind.NODE);
+    enroll("box-7", "node.key", EnrollmentKind.NODE);
     assertThat(proven("key", "create", "leaked").status()).isZero();
     assertThat(proven("policy", "rm", "ApiKey/leaked").status()).isZero();
 

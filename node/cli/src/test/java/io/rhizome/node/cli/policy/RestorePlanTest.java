@@ -116,16 +116,16 @@ final class RestorePlanTest {
   }
 
   @Test
-  void namesARevokedNodeThatANewFoundingAdmitted() {
+  void namesARevokedNodeThatANewFoundingEnrolled() {
     backup.remove(node);
     put(backup, EnrollmentKind.REVOKED.key(node.name()), new RevokedBody("node-4", "lost").text());
     put(now, node, body);
 
-    assertThat(plan(true).readmitted()).containsExactly(node);
+    assertThat(plan(true).reenrolled()).containsExactly(node);
   }
 
   @Test
-  void restoresAMissingAdmission() {
+  void restoresAMissingEnrollment() {
     assertThat(plan(true).steps()).containsOnlyKeys(node);
     assertThat(plan(false).steps()).isEmpty();
   }

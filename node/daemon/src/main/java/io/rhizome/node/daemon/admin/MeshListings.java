@@ -5,7 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.KnownMember;
 import io.rhizome.node.mesh.members.KnownMembers;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class MeshListings {
   private MeshListings() {}
 
-  /** Describes all admitted nodes, ordered by id. Those that were never seen have no addresses. */
+  /** Describes all enrolled nodes, ordered by id. Those that were never seen have no addresses. */
   static List<NodeInfo> nodes(
       MembershipView view,
       KnownMembers members,
@@ -71,7 +71,7 @@ final class MeshListings {
   private static NodeInfo describe(
       MembershipView view,
       Member member,
-      KnownMember admitted,
+      KnownMember enrolled,
       @Nullable NodeLoad known,
       MeshChannels.PathText path) {
     NodeInfo.Builder info =
@@ -82,7 +82,7 @@ final class MeshListings {
             .setMeshAddress(member.state().mesh().toString())
             .setApiAddress(member.state().api().toString())
             // Gossip may tell of a member before its labels arrive.
-            .putAllLabels(admitted.labels())
+            .putAllLabels(enrolled.labels())
             .putAllLabels(member.state().labels())
             .removeLabels(LinkList.LABEL)
             .setRttMicros(

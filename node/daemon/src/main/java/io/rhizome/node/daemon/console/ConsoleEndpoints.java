@@ -84,7 +84,7 @@ public record ConsoleEndpoints(
   private CompletableFuture<JsonNode> planRemoval(NodeId node) {
     return policy
         .snapshotWith(NodeCertificate.key(node))
-        .thenCompose(known -> withAdmission(known, EnrollmentKind.NODE.key(node)))
+        .thenCompose(known -> withEnrollment(known, EnrollmentKind.NODE.key(node)))
         .<JsonNode>handle(
             (known, failure) -> {
               if (failure != null) {
@@ -96,7 +96,7 @@ public record ConsoleEndpoints(
         .toCompletableFuture();
   }
 
-  private CompletionStage<PolicySnapshot> withAdmission(PolicySnapshot known, ResourceKey key) {
+  private CompletionStage<PolicySnapshot> withEnrollment(PolicySnapshot known, ResourceKey key) {
     return known.lacksFarNodes() && !known.resources().containsKey(key)
         ? policy.snapshotWith(key).thenApply(found -> known.with(key, found.resources().get(key)))
         : CompletableFuture.completedFuture(known);

@@ -34,10 +34,10 @@ record NodeRemoval(
           .withDescription("node %s is not a member of this mesh".formatted(id.shortName()))
           .asRuntimeException();
     }
-    String admitted = EntryBody.parse(entry.key(), entry.body()).name();
+    String enrolled = EntryBody.parse(entry.key(), entry.body()).name();
     String shown =
-        members.member(id).map(member -> member.state().labels().get("name")).orElse(admitted);
-    RevokedBody revoked = RevokedBody.of(shown, admitted, REASON);
+        members.member(id).map(member -> member.state().labels().get("name")).orElse(enrolled);
+    RevokedBody revoked = RevokedBody.of(shown, enrolled, REASON);
     requireDispensable(id, revoked.name());
 
     ObjectNode plan = PolicyJson.planOf(mesh, policy, revoked.changes(policy, entry));

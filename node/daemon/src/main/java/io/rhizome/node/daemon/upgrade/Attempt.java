@@ -15,7 +15,7 @@ final class Attempt {
   private Waves waves;
   private UpgradeProgress progress;
   private Stage stage = Stage.UNKNOWN;
-  private Cause cause = Cause.NONE;
+  private StageReason cause = StageReason.NONE;
 
   /** The time for which the window has been open. Only that counts towards {@code skipAfter}. */
   private long openNanos;
@@ -23,7 +23,7 @@ final class Attempt {
   private OptionalLong lastOpenNanos = OptionalLong.empty();
 
   /** Null unless this node is on its way to the release. */
-  private @Nullable Switch own;
+  private @Nullable ReleaseSwitch own;
 
   Attempt(MeshSurvey mesh, UpgradeDocument document, UpgradeProgress stored) {
     this.mesh = mesh;
@@ -49,7 +49,7 @@ final class Attempt {
   }
 
   UpgradeLabel label() {
-    Switch running = own;
+    ReleaseSwitch running = own;
     return running == null
         ? new UpgradeLabel(document.attempt(), stage, cause, progress)
         : new UpgradeLabel(document.attempt(), running.stage(), running.cause(), progress);
@@ -61,14 +61,14 @@ final class Attempt {
   }
 
   /** Sets the stage of a node that has no step of its own to take. */
-  void settle(Stage reached, Cause why) {
+  void settle(Stage reached, StageReason why) {
     pause();
     own = null;
     stage = reached;
     cause = why;
   }
 
-  void begin(Switch way) {
+  void begin(ReleaseSwitch way) {
     own = way;
   }
 
@@ -104,7 +104,7 @@ final class Attempt {
         probation != null
             && probation.servedNanos(nowNanos) < document.proofTime().toNanos()
             && (crashed || isAwaited());
-    settle(proves ? Stage.PROVING : Stage.DONE, crashed ? Cause.CRASHED : Cause.NONE);
+    settle(proves ? Stage.PROVING : Stage.DONE, crashed ? StageReason.CRASHED : StageReason.NONE);
   }
 
   /** True if a later wave waits for this node's. */

@@ -46,7 +46,7 @@ public record Program(Path installation, Path running) {
 
   /** True if the process can hand itself over to the loader. Blocks. */
   public boolean hasLoader() {
-    return obstacle() == Cause.NONE;
+    return obstacle() == StageReason.NONE;
   }
 
   /** The script that chooses the release to start. No upgrade replaces it. */
@@ -69,11 +69,11 @@ public record Program(Path installation, Path running) {
     return running.equals(installation) ? "" : String.valueOf(running.getFileName());
   }
 
-  /** The reason why this program cannot be replaced; {@link Cause#NONE} if it can. Blocks. */
-  Cause obstacle() {
+  /** The reason why this program cannot be replaced; {@link StageReason#NONE} if it can. Blocks. */
+  StageReason obstacle() {
     if (Files.exists(installation.resolve("CONTAINER"))) {
-      return Cause.CONTAINER;
+      return StageReason.CONTAINER;
     }
-    return Files.isRegularFile(loader()) ? Cause.NONE : Cause.NO_LOADER;
+    return Files.isRegularFile(loader()) ? StageReason.NONE : StageReason.NO_LOADER;
   }
 }

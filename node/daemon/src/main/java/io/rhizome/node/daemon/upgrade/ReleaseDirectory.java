@@ -76,10 +76,10 @@ public final class ReleaseDirectory {
   private final BooleanSupplier upgradeFinished;
 
   /** A release that the loader has given up. */
-  record Failure(SwitchRecord record, Cause cause) {
+  record Failure(SwitchRecord record, StageReason cause) {
     /** True if an outage may have been at fault, so that the release gets a second trial. */
     boolean isDoubtful() {
-      return (cause == Cause.ISOLATED || cause == Cause.NO_PEERS) && !record.repeated();
+      return (cause == StageReason.ISOLATED || cause == StageReason.NO_PEERS) && !record.repeated();
     }
   }
 
@@ -270,15 +270,15 @@ public final class ReleaseDirectory {
   /**
    * Makes the loader start the release before the current one from now on.
    *
-   * @param fault the failure that the node then reports; {@link Cause#NONE} for none
+   * @param fault the failure that the node then reports; {@link StageReason#NONE} for none
    */
-  void goBack(Cause fault) throws IOException {
+  void goBack(StageReason fault) throws IOException {
     SwitchRecord record = current().orElseThrow(() -> new IOException("no release is current"));
     Path failed = path.resolve(FAILED + fault.word());
     if (!record.previous().isEmpty()) {
       SwitchRecord before = record.ofPrevious(Program.versionIn(path.resolve(record.previous())));
       try {
-        if (fault != Cause.NONE) {
+        if (fault != StageReason.NONE) {
           DurableFiles.replacePrivate(failed, record.text());
         }
         DurableFiles.replacePrivate(path.resolve(CURRENT), before.text());
@@ -286,7 +286,7 @@ public final class ReleaseDirectory {
       } catch (IOException diskFull) {
         abandon();
       }
-    } else if (fault != Cause.NONE) {
+    } else if (fault != StageReason.NONE) {
       rename(path.resolve(CURRENT), failed);
     } else {
       Files.delete(path.resolve(CURRENT));
@@ -372,10 +372,10 @@ public final class ReleaseDirectory {
   Optional<Failure> failure() throws IOException {
     List<Path> files = list(FAILED);
     if (files.isEmpty()) {
-      return abandoned().map(record -> new Failure(record, Cause.RESTARTS));
+      return abandoned().map(record -> new Failure(record, StageReason.RESTARTS));
     }
-    Cause cause =
-        Cause.ofWord(String.valueOf(files.get(0).getFileName()).substring(FAILED.length()));
+    StageReason cause =
+        StageReason.ofWord(String.valueOf(files.get(0).getFileName()).substring(FAILED.length()));
     return read(files.get(0)).map(record -> new Failure(record, cause));
   }
 

@@ -51,7 +51,8 @@ public final class UpgradeDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(UpgradeDriver.class);
   private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long FAR_FETCH_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long MAX_LEASE_SECONDS = Switch.LEASE_PERIODS * TimeUnit.HOURS.toSeconds(1);
+  private static final long MAX_LEASE_SECONDS =
+      ReleaseSwitch.LEASE_PERIODS * TimeUnit.HOURS.toSeconds(1);
   private static final int MAX_TRIAL_NAME = 64;
 
   private final boolean allowUpgrades;
@@ -71,7 +72,7 @@ public final class UpgradeDriver implements AutoCloseable {
   private final UpgradeFile file;
   private final Turns turns;
   private final RoundDriver rounds;
-  private final Switch.Parts parts;
+  private final ReleaseSwitch.Parts parts;
   private final RequestFailures requests = new RequestFailures();
 
   private @Nullable Attempt attempt;
@@ -121,7 +122,7 @@ public final class UpgradeDriver implements AutoCloseable {
    * @param serves tests whether the node is ready
    */
   public UpgradeDriver(
-      Switch.Parts parts,
+      ReleaseSwitch.Parts parts,
       boolean allowUpgrades,
       StateDirectory state,
       NodeAdvertisement advertisement,
@@ -175,7 +176,9 @@ public final class UpgradeDriver implements AutoCloseable {
     // The verdict on a release without peers is open until the label has it.
     return directory
         .failure()
-        .filter(failure -> failure.cause() == Cause.NO_PEERS || failure.cause() == Cause.ISOLATED)
+        .filter(
+            failure ->
+                failure.cause() == StageReason.NO_PEERS || failure.cause() == StageReason.ISOLATED)
         .map(ReleaseDirectory.Failure::record)
         .filter(
             record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
@@ -426,7 +429,7 @@ public final class UpgradeDriver implements AutoCloseable {
                 mesh, document, UpgradeLabel.read(file.label(), document.attempt()).progress());
     following = attempt != null;
     if (attempt != null && trial != null) {
-      attempt.settle(Stage.SWITCHING, Cause.NONE);
+      attempt.settle(Stage.SWITCHING, StageReason.NONE);
     }
     if (before != null) {
       before.pause();
@@ -465,7 +468,7 @@ public final class UpgradeDriver implements AutoCloseable {
     trial = null;
     turns.onBack();
     if (attempt != null) {
-      attempt.settle(Stage.UNKNOWN, Cause.NONE);
+      attempt.settle(Stage.UNKNOWN, StageReason.NONE);
     }
   }
 
@@ -483,14 +486,14 @@ public final class UpgradeDriver implements AutoCloseable {
       probation = open.isOver() ? null : open;
       return false;
     }
-    Cause fault = crashes ? Cause.EXITS : Cause.REQUESTS;
+    StageReason fault = crashes ? StageReason.EXITS : StageReason.REQUESTS;
     Attempt current = attempt;
     // The node's wave must not count this node as a proof, even if it cannot go back.
     if (current != null && current.label().stage().runsRelease()) {
       current.settle(Stage.FAILED, fault);
     }
     if (!program.hasLoader() || !directory.canGoBack(program.installation())) {
-      log.error("{}, but {}", fault.text, Cause.NO_WAY_BACK.text);
+      log.error("{}, but {}", fault.text, StageReason.NO_WAY_BACK.text);
       open.onStop();
       probation = null;
       return false;
@@ -518,14 +521,16 @@ public final class UpgradeDriver implements AutoCloseable {
               && stored != Stage.WAITING
               && Program.versionIn(own.running()).equals(current.document().version());
       current.settle(
-          installed ? Stage.DONE : Stage.WAITING, installed ? Cause.NO_WAY_BACK : Cause.NONE);
+          installed ? Stage.DONE : Stage.WAITING,
+          installed ? StageReason.NO_WAY_BACK : StageReason.NONE);
     } else if (!allowUpgrades) {
-      current.settle(Stage.DONE, Cause.NOT_ALLOWED);
+      current.settle(Stage.DONE, StageReason.NOT_ALLOWED);
     } else if (!directory.canGoBack(own.installation())) {
-      current.settle(Stage.DONE, Cause.NO_WAY_BACK);
+      current.settle(Stage.DONE, StageReason.NO_WAY_BACK);
     } else {
       current.begin(
-          new Switch(parts, turns, this::runBetweenRounds, own, current.document(), release));
+          new ReleaseSwitch(
+              parts, turns, this::runBetweenRounds, own, current.document(), release));
     }
   }
 
@@ -543,7 +548,7 @@ public final class UpgradeDriver implements AutoCloseable {
     if (document.isUndo() && program != null && release != null) {
       assessUndo(current, program, release, stored.stage());
     } else if (release != null && runs(ReleaseDirectory.nameOf(release))) {
-      current.settle(Stage.DONE, Cause.NONE);
+      current.settle(Stage.DONE, StageReason.NONE);
     } else if (failure.isPresent()) {
       current.settle(Stage.FAILED, failure.get().cause());
       logFailure(failure.get());
@@ -551,24 +556,25 @@ public final class UpgradeDriver implements AutoCloseable {
           "upgrade-failed",
           "went back from release %s: %s".formatted(document.version(), failure.get().cause().text),
           failure.get().record());
-    } else if (program == null || program.obstacle() != Cause.NONE) {
-      current.settle(Stage.EXCLUDED, program == null ? Cause.NO_LOADER : program.obstacle());
+    } else if (program == null || program.obstacle() != StageReason.NONE) {
+      current.settle(Stage.EXCLUDED, program == null ? StageReason.NO_LOADER : program.obstacle());
     } else if (!allowUpgrades) {
-      current.settle(Stage.EXCLUDED, Cause.NOT_ALLOWED);
+      current.settle(Stage.EXCLUDED, StageReason.NOT_ALLOWED);
     } else if (release == null) {
-      current.settle(Stage.EXCLUDED, Cause.NO_PACKAGE);
+      current.settle(Stage.EXCLUDED, StageReason.NO_PACKAGE);
     } else if (stillHolds(stored, program, document.version())) {
       // The installed program is this release or a newer one. No peer may have the manifest by now.
       current.settle(stored.stage(), stored.cause());
     } else {
-      current.begin(new Switch(parts, turns, this::runBetweenRounds, program, document, release));
+      current.begin(
+          new ReleaseSwitch(parts, turns, this::runBetweenRounds, program, document, release));
     }
   }
 
   /** True if the last run had no reason to switch, and its owner has installed nothing older. */
   private boolean stillHolds(UpgradeLabel stored, Program own, String wanted) throws IOException {
     int order = Release.compareVersions(Program.versionIn(own.running()), wanted);
-    return stored.cause() == Cause.NEWER
+    return stored.cause() == StageReason.NEWER
         ? order > 0
         : stored.stage().runsRelease() && order == 0 && !directory.overrides(own.installation());
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attempt the {@link UpgradeDocument#attempt}
  */
-record UpgradeLabel(String attempt, Stage stage, Cause cause, UpgradeProgress progress) {
+record UpgradeLabel(String attempt, Stage stage, StageReason cause, UpgradeProgress progress) {
   static final String NAME = "rhizome.upgrade";
 
   private static final Pattern FORMAT =
@@ -25,7 +25,7 @@ record UpgradeLabel(String attempt, Stage stage, Cause cause, UpgradeProgress pr
   static UpgradeLabel read(@Nullable String text, String attempt) {
     Matcher fields = FORMAT.matcher(text != null && text.startsWith(attempt + " ") ? text : "");
     if (!fields.matches()) {
-      return new UpgradeLabel(attempt, Stage.UNKNOWN, Cause.NONE, UpgradeProgress.NONE);
+      return new UpgradeLabel(attempt, Stage.UNKNOWN, StageReason.NONE, UpgradeProgress.NONE);
     }
     return new UpgradeLabel(
         attempt,
@@ -33,7 +33,7 @@ record UpgradeLabel(String attempt, Stage stage, Cause cause, UpgradeProgress pr
             .filter(stage -> stage.name().equalsIgnoreCase(fields.group(2)))
             .findFirst()
             .orElse(Stage.UNKNOWN),
-        Cause.ofWord(fields.group(3)),
+        StageReason.ofWord(fields.group(3)),
         new UpgradeProgress(
             Integer.parseInt(fields.group(4)),
             Integer.parseInt(fields.group(5)),

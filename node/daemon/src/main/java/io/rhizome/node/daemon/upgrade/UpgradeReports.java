@@ -159,7 +159,8 @@ final class UpgradeReports {
     }
     String name = failed.get(0).host().name();
     // A node that has given up a confirmed release goes on reporting that without an Upgrade.
-    boolean lasts = failed.stream().anyMatch(node -> node.detail().equals(Cause.RESTARTS.text));
+    boolean lasts =
+        failed.stream().anyMatch(node -> node.detail().equals(StageReason.RESTARTS.text));
     return ProblemKind.UPGRADE_FAILED.of(
         Problem.MESH,
         "",

@@ -7,7 +7,7 @@
  * <p>Start reading at {@link io.rhizome.node.daemon.upgrade.UpgradeFeature}, and then {@code
  * UpgradeDriver}. Of other features, it uses only the messages of {@code transfer}.
  *
- * <p>The old release: {@code UpgradeDriver} -> {@code Switch} -> {@code Releases}, {@code
+ * <p>The old release: {@code UpgradeDriver} -> {@code ReleaseSwitch} -> {@code Releases}, {@code
  * ReleaseDirectory} and {@code Turns}. The command line's {@code Loader} then starts {@code
  * bin/loader.sh}. The new release: {@code UpgradeDriver} -> {@code Trial}, and then {@code
  * Probation} and {@code RequestFailures}.

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 final class NodeRemovalTest {
   private final SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
   private final SortedMap<NodeId, Member> members = new TreeMap<>();
-  private final NodeId desktop = admit("desktop", Member.Status.ALIVE);
-  private final NodeId laptop = admit("laptop", Member.Status.ALIVE);
-  private final NodeId attic = admit("attic", Member.Status.DEAD);
+  private final NodeId desktop = enroll("desktop", Member.Status.ALIVE);
+  private final NodeId laptop = enroll("laptop", Member.Status.ALIVE);
+  private final NodeId attic = enroll("attic", Member.Status.DEAD);
 
-  private NodeId admit(String name, Member.Status status) {
+  private NodeId enroll(String name, Member.Status status) {
     Identity key = Identity.generate();
     put(
         EnrollmentKind.NODE.key(key.nodeId()),

@@ -37,9 +37,10 @@ final class ContactTest {
     CheckContactResponse current =
         CheckContactResponse.newBuilder().setHasCurrentPolicy(true).build();
 
-    assertThat(Switch.allowsSwitch(current)).isTrue();
-    assertThat(Switch.allowsSwitch(current.toBuilder().setAttemptEnded(true).build())).isFalse();
-    assertThat(Switch.allowsSwitch(CheckContactResponse.getDefaultInstance())).isFalse();
-    assertThat(Switch.allowsSwitch(null)).isFalse();
+    assertThat(ReleaseSwitch.allowsSwitch(current)).isTrue();
+    assertThat(ReleaseSwitch.allowsSwitch(current.toBuilder().setAttemptEnded(true).build()))
+        .isFalse();
+    assertThat(ReleaseSwitch.allowsSwitch(CheckContactResponse.getDefaultInstance())).isFalse();
+    assertThat(ReleaseSwitch.allowsSwitch(null)).isFalse();
   }
 }

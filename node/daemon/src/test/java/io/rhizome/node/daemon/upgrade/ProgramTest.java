@@ -15,14 +15,14 @@ final class ProgramTest {
   @Test
   void switchesOnlyWithALoaderAndOutsideTheImage() throws IOException {
     Program program = new Program(home, home);
-    assertThat(program.obstacle()).isEqualTo(Cause.NO_LOADER);
+    assertThat(program.obstacle()).isEqualTo(StageReason.NO_LOADER);
 
     Files.createDirectory(home.resolve("bin"));
     Files.createFile(program.loader());
-    assertThat(program.obstacle()).isEqualTo(Cause.NONE);
+    assertThat(program.obstacle()).isEqualTo(StageReason.NONE);
 
     Files.createFile(home.resolve("CONTAINER"));
-    assertThat(program.obstacle()).isEqualTo(Cause.CONTAINER);
+    assertThat(program.obstacle()).isEqualTo(StageReason.CONTAINER);
     assertThat(program.obstacle().text).contains("container", "image");
   }
 

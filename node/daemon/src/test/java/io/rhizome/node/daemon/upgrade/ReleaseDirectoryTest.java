@@ -165,7 +165,7 @@ final class ReleaseDirectoryTest {
     Awaitility.await().atMost(Duration.ofSeconds(Patience.LIMIT_SECONDS)).until(condition);
   }
 
-  private Cause cause() throws IOException {
+  private StageReason cause() throws IOException {
     return directory.failure().orElseThrow().cause();
   }
 
@@ -186,7 +186,7 @@ final class ReleaseDirectoryTest {
     beginTrial("0.7.0", makeCurrent("0.6.0", ""), LONG_SECONDS, "exit 1");
 
     assertThat(awaitEnd(start())).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0");
-    assertThat(cause()).isEqualTo(Cause.EXITS);
+    assertThat(cause()).isEqualTo(StageReason.EXITS);
   }
 
   @Test
@@ -227,7 +227,7 @@ final class ReleaseDirectoryTest {
     beginTrial("0.6.0", "", LONG_SECONDS, "exit " + Program.MODELS_LOST);
 
     assertThat(awaitEnd(start())).containsExactly("0.6.0", "installed up a b");
-    assertThat(cause()).isEqualTo(Cause.MODELS);
+    assertThat(cause()).isEqualTo(StageReason.MODELS);
   }
 
   @Test
@@ -235,7 +235,7 @@ final class ReleaseDirectoryTest {
     beginTrial("0.6.0", "", 1, "exec sleep 3600");
 
     assertThat(awaitEnd(start())).endsWith("installed up a b");
-    assertThat(cause()).isEqualTo(Cause.HANGS);
+    assertThat(cause()).isEqualTo(StageReason.HANGS);
   }
 
   @Test
@@ -250,7 +250,7 @@ final class ReleaseDirectoryTest {
     Files.delete(down);
 
     assertThat(awaitEnd(process)).containsExactly("0.6.0", "installed up a b");
-    assertThat(cause()).isEqualTo(Cause.NO_PEERS);
+    assertThat(cause()).isEqualTo(StageReason.NO_PEERS);
     assertThat(directory.failure().orElseThrow().isDoubtful()).isTrue();
   }
 
@@ -287,7 +287,7 @@ final class ReleaseDirectoryTest {
     assertThat(directory.noteStarted(before)).isTrue();
     assertThat(start(5)).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0", "0.6.0");
     assertThat(directory.noteStarted(before)).isFalse();
-    assertThat(cause()).isEqualTo(Cause.RESTARTS);
+    assertThat(cause()).isEqualTo(StageReason.RESTARTS);
 
     makeCurrent("0.8.0", before);
     assertThat(start(1)).containsExactly("0.8.0");
@@ -367,7 +367,7 @@ final class ReleaseDirectoryTest {
     Files.move(directory.path().resolve("trial.0"), directory.path().resolve("trial.3"));
 
     assertThat(awaitEnd(start())).containsExactly("installed up a b");
-    assertThat(cause()).isEqualTo(Cause.INTERRUPTED);
+    assertThat(cause()).isEqualTo(StageReason.INTERRUPTED);
   }
 
   @Test
@@ -380,7 +380,7 @@ final class ReleaseDirectoryTest {
     }
 
     assertThat(awaitEnd(start())).containsExactly("0.6.0");
-    assertThat(cause()).isEqualTo(Cause.DAMAGED);
+    assertThat(cause()).isEqualTo(StageReason.DAMAGED);
   }
 
   @Test
@@ -438,13 +438,13 @@ final class ReleaseDirectoryTest {
             .resolve("rhizome-node-cli-0.6.0.jar"));
     makeCurrent("0.7.0", before);
 
-    directory.goBack(Cause.NONE);
+    directory.goBack(StageReason.NONE);
     assertThat(start(1)).containsExactly("0.6.0");
     assertThat(directory.failure()).isEmpty();
 
-    directory.goBack(Cause.REQUESTS);
+    directory.goBack(StageReason.REQUESTS);
     assertThat(start(1)).containsExactly("installed up a b");
-    assertThat(cause()).isEqualTo(Cause.REQUESTS);
+    assertThat(cause()).isEqualTo(StageReason.REQUESTS);
   }
 
   @Test
@@ -452,7 +452,7 @@ final class ReleaseDirectoryTest {
     makeCurrent("0.6.0", "");
 
     directory.assignTo("resumed");
-    directory.goBack(Cause.EXITS);
+    directory.goBack(StageReason.EXITS);
 
     assertThat(directory.failure().orElseThrow().record().attempt()).isEqualTo("resumed");
     assertThat(start(1)).containsExactly("installed up a b");
@@ -478,22 +478,22 @@ final class ReleaseDirectoryTest {
     makeCurrent("0.7.0", "");
     AtomicBoolean finished = new AtomicBoolean();
     ReleaseDirectory releases = new ReleaseDirectory(directory.path(), finished::get);
-    Switch undo = waitingUndo(releases);
+    ReleaseSwitch undo = waitingUndo(releases);
     assertThat(releases.canGoBack(installed)).isTrue();
 
     finished.set(true);
     undo.proceed(UNDO, false, System.nanoTime());
 
     assertThat(undo.stage()).isEqualTo(Stage.DONE);
-    assertThat(undo.cause()).isEqualTo(Cause.NO_WAY_BACK);
+    assertThat(undo.cause()).isEqualTo(StageReason.NO_WAY_BACK);
     assertThat(releases.isReadableBy("0.6.0")).isFalse();
     assertThat(releases.isReadableBy("0.7.0")).isTrue();
   }
 
   @SuppressWarnings("NullAway") // A switch that waits uses no peers and no models.
-  private Switch waitingUndo(ReleaseDirectory releases) {
-    Switch.Parts parts =
-        new Switch.Parts(
+  private ReleaseSwitch waitingUndo(ReleaseDirectory releases) {
+    ReleaseSwitch.Parts parts =
+        new ReleaseSwitch.Parts(
             null,
             null,
             releases,
@@ -505,7 +505,7 @@ final class ReleaseDirectoryTest {
             NodeRuntime.system(),
             Runnable::run,
             status -> {});
-    return new Switch(
+    return new ReleaseSwitch(
         parts,
         new Turns(new TreeMap<>(), false),
         Runnable::run,

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 final class UpgradeReportsTest {
-  private static Problem failure(Cause cause) {
+  private static Problem failure(StageReason cause) {
     UpgradeHost host =
         new UpgradeHost(
             NodeId.parse("a".repeat(52)), "n2", "b", true, false, Stage.FAILED, new TreeSet<>());
@@ -23,17 +23,17 @@ final class UpgradeReportsTest {
 
   @Test
   void aFailureIsOneProblemWhetherOrNotANodeSeesWhoWentBack() {
-    Problem seen = failure(Cause.EXITS);
+    Problem seen = failure(StageReason.EXITS);
 
     assertThat(seen.isSeenByAll()).isTrue();
     assertThat(seen.key()).isEqualTo(UpgradeReports.failure("it", List.of()).key());
-    assertThat(seen.summary()).contains("n2", Cause.EXITS.text);
+    assertThat(seen.summary()).contains("n2", StageReason.EXITS.text);
     assertThat(seen.remedy()).contains("node logs --on n2", "policy rm Upgrade/mesh");
   }
 
   @Test
   void removingTheUpgradeIsNoRemedyForAConfirmedReleaseThatFailed() {
-    assertThat(failure(Cause.RESTARTS).remedy()).doesNotContain("policy rm");
+    assertThat(failure(StageReason.RESTARTS).remedy()).doesNotContain("policy rm");
   }
 
   @Test

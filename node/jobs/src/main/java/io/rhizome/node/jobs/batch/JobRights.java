@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Applies the rights of nodes to jobs. The nodes of a site share one job store, in which each can
- * read and write. A site therefore takes and runs a job only if all its admitted nodes may serve
+ * read and write. A site therefore takes and runs a job only if all its enrolled nodes may serve
  * it. Thread-safe; does not block.
  *
  * @param modelOf gives the model that a name or an alias stands for

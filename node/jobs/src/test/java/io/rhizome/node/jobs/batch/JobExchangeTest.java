@@ -81,7 +81,7 @@ class JobExchangeTest {
   private MeshChannels northern;
   private MeshChannels western;
 
-  /** The admissions as each end knows them. */
+  /** The enrollments as each end knows them. */
   private volatile Enrollments ofSender = Enrollments.NONE;
 
   private volatile Enrollments ofReceiver = Enrollments.NONE;

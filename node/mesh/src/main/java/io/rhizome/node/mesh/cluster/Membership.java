@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gossip membership, restricted to admitted nodes whose release works beside this one. Labels
+ * The gossip membership, restricted to enrolled nodes whose release works beside this one. Labels
  * from a node's enrollment override the labels that it advertises, and models beyond a peer's
  * rights are left out. At a leaf, it includes the {@link FarMembers} that were fetched. Empty until
  * gossip starts. Thread-safe.
@@ -127,7 +127,7 @@ public final class Membership implements Supplier<MembershipView> {
             gossiped.version(),
             now.revision(),
             fetched.version(),
-            admittedOnly(withFetched(gossiped, fetched), now));
+            enrolledOnly(withFetched(gossiped, fetched), now));
     latest = made;
     return made.view();
   }
@@ -144,7 +144,7 @@ public final class Membership implements Supplier<MembershipView> {
   /**
    * The gossip version and the members' revision only increase, so their sum identifies the view.
    */
-  static MembershipView admittedOnly(MembershipView gossiped, EnrollmentView now) {
+  static MembershipView enrolledOnly(MembershipView gossiped, EnrollmentView now) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped
         .members()

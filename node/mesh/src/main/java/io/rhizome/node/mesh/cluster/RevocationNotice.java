@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Remembers that policy or an admitted node has reported this node's key as revoked. A revoked node
+ * Remembers that policy or an enrolled node has reported this node's key as revoked. A revoked node
  * gets no further policy, so the report is kept in a file. The report of one node may be false: it
  * is refuted if the voters still confirm this node's policy afterwards. Thread-safe.
  */
@@ -100,16 +100,16 @@ public final class RevocationNotice {
   /**
    * Saves the report, or deletes it if it is refuted. Blocks. Call it every few seconds.
    *
-   * @param admitted true if the node's own policy admits it
+   * @param enrolled true if the node's own policy enrolls it
    * @param policyAgeNanos the time since voters last confirmed that policy
    */
-  public synchronized void reconcile(boolean admitted, long policyAgeNanos) {
+  public synchronized void reconcile(boolean enrolled, long policyAgeNanos) {
     if (!report.isDone()) {
       return;
     }
     Report first = report.join();
     long sinceReportNanos = nanoTime.getAsLong() - first.nanos();
-    refuted = admitted && policyAgeNanos < sinceReportNanos - REFUTATION_DELAY_NANOS;
+    refuted = enrolled && policyAgeNanos < sinceReportNanos - REFUTATION_DELAY_NANOS;
     try {
       if (refuted) {
         file.delete();

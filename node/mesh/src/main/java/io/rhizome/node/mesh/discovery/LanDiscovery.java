@@ -75,7 +75,7 @@ public final class LanDiscovery implements AutoCloseable {
    * Returns the address at which a node announces itself, or null if it announces nothing.
    *
    * @param machine the machine's current address
-   * @param hasPeers whether the mesh has admitted another node, or is about to pair one
+   * @param hasPeers whether the mesh has enrolled another node, or is about to pair one
    */
   public static @Nullable Endpoint addressOf(NodeConfig config, String machine, boolean hasPeers) {
     NodeConfig.Listen listen = config.mesh();
@@ -99,7 +99,7 @@ public final class LanDiscovery implements AutoCloseable {
    *
    * @param now the address to announce; null for none
    * @param present the members in contact, this node included. They share the searches
-   * @param lacksMembers whether an admitted node is out of contact
+   * @param lacksMembers whether an enrolled node is out of contact
    */
   public synchronized void update(
       long nowNanos, @Nullable Endpoint now, int present, boolean lacksMembers) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The addresses at which members that are out of contact may be: those that they had last, and
  * those announced on the local network. Anybody may announce one, so announced addresses never
- * displace remembered ones, and those of unknown nodes never displace those of admitted ones.
+ * displace remembered ones, and those of unknown nodes never displace those of enrolled ones.
  * Thread-safe; does not block.
  */
 public final class PeerAddresses {
@@ -37,7 +37,7 @@ public final class PeerAddresses {
 
   private final NodeId self;
   private final Supplier<SortedMap<NodeId, Sighting>> sightings;
-  private final Predicate<NodeId> admitted;
+  private final Predicate<NodeId> enrolled;
 
   /** The oldest announcement comes first. */
   private final Map<NodeId, Endpoint> announced = new LinkedHashMap<>();
@@ -46,10 +46,10 @@ public final class PeerAddresses {
   private OptionalLong searchedNanos = OptionalLong.empty();
 
   public PeerAddresses(
-      NodeId self, Supplier<SortedMap<NodeId, Sighting>> sightings, Predicate<NodeId> admitted) {
+      NodeId self, Supplier<SortedMap<NodeId, Sighting>> sightings, Predicate<NodeId> enrolled) {
     this.self = self;
     this.sightings = sightings;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
   }
 
   /** Notes an announced address. Returns whether it is a reason to search now. */
@@ -58,7 +58,7 @@ public final class PeerAddresses {
     announced.put(node, address);
     if (announced.size() > MAX_ANNOUNCED) {
       announced.remove(
-          announced.keySet().stream().min(Comparator.comparing(admitted::test)).orElseThrow());
+          announced.keySet().stream().min(Comparator.comparing(enrolled::test)).orElseThrow());
     }
     boolean rested =
         searchedNanos.isEmpty() || nowNanos - searchedNanos.getAsLong() >= SEARCH_REST_NANOS;
@@ -96,7 +96,7 @@ public final class PeerAddresses {
     List<Endpoint> heard =
         announced.entrySet().stream()
             .filter(entry -> !isInContact(seen.get(entry.getKey()), entry.getValue()))
-            .sorted(Comparator.comparing(entry -> !admitted.test(entry.getKey())))
+            .sorted(Comparator.comparing(entry -> !enrolled.test(entry.getKey())))
             .map(Map.Entry::getValue)
             .toList();
     List<Sighting> absent =

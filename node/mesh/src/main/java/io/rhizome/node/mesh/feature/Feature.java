@@ -15,7 +15,7 @@ import java.util.List;
  * may arrive before {@link #start} and after {@link #drain}.
  */
 public interface Feature {
-  /** The services for admitted peers on the mesh port. */
+  /** The services for enrolled peers on the mesh port. */
   default List<PeerService> peerServices() {
     return List.of();
   }

@@ -5,7 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.node.mesh.transport.LinkProfiles;
 
-/** Tells gossip the admitted site of each node, and which links are metered. */
+/** Tells gossip the enrolled site of each node, and which links are metered. */
 public final class GossipSiteLinks implements SiteLinks {
   private final LinkProfiles links;
 

@@ -47,14 +47,17 @@ public final class Delegation {
   /** Returns the grant, which the delegate puts before each of its signatures. */
   public static byte[] grant(
       Identity operator, String mesh, PublicKey delegate, long expiresMillis) {
-    byte[] terms =
+    byte[] hostCertificates =
         ByteBuffer.allocate(TERMS_BYTES).putLong(expiresMillis).put(delegate.getEncoded()).array();
-    return Signing.join(terms, PlainSignatures.ofDer(operator.sign(signedBytes(mesh, terms))));
+    return Signing.join(
+        hostCertificates,
+        PlainSignatures.ofDer(operator.sign(signedBytes(mesh, hostCertificates))));
   }
 
-  private static byte[] signedBytes(String mesh, byte[] terms) {
+  private static byte[] signedBytes(String mesh, byte[] hostCertificates) {
     return Signing.join(
-        ("rhizome-delegation-v1\0" + mesh + "\0").getBytes(StandardCharsets.UTF_8), terms);
+        ("rhizome-delegation-v1\0" + mesh + "\0").getBytes(StandardCharsets.UTF_8),
+        hostCertificates);
   }
 
   /** Reads a signature; empty if it is not a delegated one. */
@@ -69,11 +72,11 @@ public final class Delegation {
    * @param signedByOperator verifies a message and a DER signature with the operator's key
    */
   public boolean signs(byte[] message, String mesh, BiPredicate<byte[], byte[]> signedByOperator) {
-    byte[] terms = Arrays.copyOf(bytes, TERMS_BYTES);
-    if (!signedByOperator.test(signedBytes(mesh, terms), signatureAt(TERMS_BYTES))) {
+    byte[] hostCertificates = Arrays.copyOf(bytes, TERMS_BYTES);
+    if (!signedByOperator.test(signedBytes(mesh, hostCertificates), signatureAt(TERMS_BYTES))) {
       return false;
     }
-    byte[] delegate = Arrays.copyOfRange(terms, Long.BYTES, TERMS_BYTES);
+    byte[] delegate = Arrays.copyOfRange(hostCertificates, Long.BYTES, TERMS_BYTES);
     try {
       PublicKey key = PublicKeys.parse(Base64.getEncoder().encodeToString(delegate));
       return PublicKeys.verify(key, message, signatureAt(GRANT_BYTES));

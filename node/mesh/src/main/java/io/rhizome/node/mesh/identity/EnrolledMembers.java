@@ -23,10 +23,10 @@ public interface EnrolledMembers {
   /** Returns whether a key may administer nodes and sign models. */
   boolean isOperator(NodeId id);
 
-  /** Returns a node's name; empty if it is not admitted. */
+  /** Returns a node's name; empty if it is not enrolled. */
   Optional<String> name(NodeId node);
 
-  /** Returns a node's public key; empty if it is not admitted. */
+  /** Returns a node's public key; empty if it is not enrolled. */
   Optional<PublicKey> publicKey(NodeId node);
 
   /** The labels that were given with enrollment ({@code region}, {@code site}, {@code tier}). */
@@ -39,7 +39,7 @@ public interface EnrolledMembers {
     return NodeRights.ALL;
   }
 
-  /** Verifies a signature by an admitted node or operator. */
+  /** Verifies a signature by an enrolled node or operator. */
   boolean verify(NodeId signer, byte[] message, byte[] signature);
 
   /**

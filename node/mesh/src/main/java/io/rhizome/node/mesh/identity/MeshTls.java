@@ -62,7 +62,7 @@ public final class MeshTls {
     return client(PinnedKeys.only(expected));
   }
 
-  /** Creates a client context that accepts any admitted node. */
+  /** Creates a client context that accepts any enrolled node. */
   public SslContext clientOfAny() throws SSLException {
     return client(PinnedKeys.where(enrolled::isNode, "node %s is not enrolled in this mesh"));
   }

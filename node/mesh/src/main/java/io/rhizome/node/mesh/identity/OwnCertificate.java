@@ -7,8 +7,8 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.CertificateExpiry;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.Renewals;
@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The source of the certificates that ports show for the node's own key. It prefers a renewal of
  * the CA's certificate, then that certificate itself, and last a self-signed one for the node's
- * current hosts. If the CA gave the hosts terms of their own, the renewal serves only the stable
- * name. Thread-safe.
+ * current hosts. If the CA has signed host certificates, the renewal serves only the stable name.
+ * Thread-safe.
  */
 public final class OwnCertificate implements PortCertificate.Source {
   private static final Logger log = LoggerFactory.getLogger(OwnCertificate.class);
@@ -43,8 +43,8 @@ public final class OwnCertificate implements PortCertificate.Source {
   private final NodeRuntime runtime;
   private volatile Supplier<Optional<Duration>> disputedLead = Optional::empty;
   private volatile @Nullable X509Certificate issued;
-  private @Nullable TermChoice terms;
-  private volatile @Nullable HeldTerm held;
+  private @Nullable RenewalSelector renewals;
+  private volatile @Nullable CurrentCertificate held;
   private volatile @Nullable NameScope scope;
   private volatile @Nullable Instant lastDay;
 
@@ -52,7 +52,7 @@ public final class OwnCertificate implements PortCertificate.Source {
   private volatile boolean clockDoubted;
 
   /** The certificates from the CA that the ports show. */
-  private record Certified(X509Certificate farAhead, @Nullable HeldTerm held) {}
+  private record Certified(X509Certificate farAhead, @Nullable CurrentCertificate held) {}
 
   /** Starts with a self-signed certificate. {@code hosts} gives the node's names and addresses. */
   public OwnCertificate(Identity node, Supplier<List<String>> hosts, NodeRuntime runtime) {
@@ -75,49 +75,53 @@ public final class OwnCertificate implements PortCertificate.Source {
     if (certificate.equals(issued)) {
       return;
     }
-    Optional<HostTerms> series = HostTerms.of(certificate);
-    held = series.map(HeldTerm::firstOf).orElse(null);
-    scope = series.map(HostTerms::authority).flatMap(NameScope::in).orElse(null);
+    Optional<HostCertificates> series = HostCertificates.of(certificate);
+    held = series.map(CurrentCertificate::firstOf).orElse(null);
+    scope = series.map(HostCertificates::authority).flatMap(NameScope::in).orElse(null);
     lastDay = CertificateExpiry.lastDay(certificate);
     issued = certificate;
-    terms =
+    renewals =
         Renewals.of(certificate)
-            .map(renewals -> new TermChoice(renewals, runtime.wall().instant()))
+            .map(renewals -> new RenewalSelector(renewals, runtime.wall().instant()))
             .orElse(null);
   }
 
-  /** Takes the term that this node had stored, whatever its clock says now. */
-  public synchronized void restoreTerm(List<X509Certificate> stored) {
+  /** Takes the host certificate that this node had stored, whatever its clock says now. */
+  public synchronized void restoreHostCertificate(List<X509Certificate> stored) {
     Optional.ofNullable(held)
-        .flatMap(term -> term.replacedBy(stored))
-        .ifPresent(term -> held = term);
+        .flatMap(hostCertificate -> hostCertificate.replacedBy(stored))
+        .ifPresent(hostCertificate -> held = hostCertificate);
   }
 
   /**
-   * Takes a term that a renewer has released. Returns false if it is not one of this node's, or
-   * further from the wanted term than the held one.
+   * Takes a host certificate that a renewer has released. Returns false if it is not one of this
+   * node's, or further from the wanted host certificate than the held one.
    */
-  public synchronized boolean installTerm(List<X509Certificate> released) {
-    Optional<HeldTerm> next =
+  public synchronized boolean installHostCertificate(List<X509Certificate> released) {
+    Optional<CurrentCertificate> next =
         Optional.ofNullable(held)
             .flatMap(
-                term ->
-                    term.replacedBy(released)
-                        .filter(offered -> offered.mayReplace(term, wantedNumber(term))));
-    next.ifPresent(term -> held = term);
+                hostCertificate ->
+                    hostCertificate
+                        .replacedBy(released)
+                        .filter(
+                            offered ->
+                                offered.mayReplace(
+                                    hostCertificate, wantedNumber(hostCertificate))));
+    next.ifPresent(hostCertificate -> held = hostCertificate);
     return next.isPresent();
   }
 
-  private int wantedNumber(HeldTerm term) {
-    return trustedTime().map(term.series()::numberAt).orElse(-1);
+  private int wantedNumber(CurrentCertificate hostCertificate) {
+    return trustedTime().map(hostCertificate.series()::numberAt).orElse(-1);
   }
 
   private synchronized @Nullable Certified certified(boolean disputed) {
     X509Certificate farAhead = issued;
-    if (terms != null) {
-      farAhead = terms.choose(runtime.wall().instant(), runtime.nanos(), disputed);
+    if (renewals != null) {
+      farAhead = renewals.choose(runtime.wall().instant(), runtime.nanos(), disputed);
     }
-    clockDoubted = terms != null && farAhead != null && terms.isTimeless(farAhead);
+    clockDoubted = renewals != null && farAhead != null && renewals.isTimeless(farAhead);
     return farAhead == null ? null : new Certified(farAhead, held);
   }
 
@@ -132,14 +136,14 @@ public final class OwnCertificate implements PortCertificate.Source {
     if (!(state() instanceof Certified certified)) {
       return ShownCertificates.of(chain(SelfSigned.certificate(node, hosts.get())));
     }
-    HeldTerm term = certified.held();
-    if (term == null) {
+    CurrentCertificate hostCertificate = certified.held();
+    if (hostCertificate == null) {
       return ShownCertificates.of(chain(certified.farAhead()));
     }
-    X509Certificate authority = term.series().authority();
+    X509Certificate authority = hostCertificate.series().authority();
     return new ShownCertificates(
-        chain(term.forAll(), authority),
-        chain(term.forNames(), authority),
+        chain(hostCertificate.forAll(), authority),
+        chain(hostCertificate.forNames(), authority),
         Map.of(HostNames.stableName(node.nodeId()), chain(certified.farAhead(), authority)));
   }
 
@@ -155,7 +159,8 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   private synchronized Optional<Instant> steadyTime() {
     Instant now = runtime.wall().instant();
-    boolean jumped = terms != null && terms.isTimeless(terms.choose(now, runtime.nanos(), false));
+    boolean jumped =
+        renewals != null && renewals.isTimeless(renewals.choose(now, runtime.nanos(), false));
     return jumped || !Renewals.isPlausible(now) ? Optional.empty() : Optional.of(now);
   }
 
@@ -169,44 +174,47 @@ public final class OwnCertificate implements PortCertificate.Source {
   }
 
   /**
-   * A node's need for another term.
+   * A node's need for another host certificate.
    *
-   * @param issued the certificate that carries the terms
-   * @param number the wanted term; -1 if the node does not know the time
+   * @param issued the certificate that carries the host certificates
+   * @param number the wanted host certificate; -1 if the node does not know the time
    */
-  public record WantedTerm(X509Certificate issued, List<NodeId> renewers, int number) {}
+  public record WantedCertificate(X509Certificate issued, List<NodeId> renewers, int number) {}
 
-  /** Returns the term that this node should have, unless it is known to have it. */
-  public synchronized Optional<WantedTerm> wantedTerm() {
-    HeldTerm term = held;
-    if (issued == null || term == null || term.series().renewers().isEmpty()) {
+  /** Returns the host certificate that this node should have, unless it is known to have it. */
+  public synchronized Optional<WantedCertificate> wantedHostCertificate() {
+    CurrentCertificate hostCertificate = held;
+    if (issued == null
+        || hostCertificate == null
+        || hostCertificate.series().renewers().isEmpty()) {
       return Optional.empty();
     }
-    int number = wantedNumber(term);
-    return number == term.number()
+    int number = wantedNumber(hostCertificate);
+    return number == hostCertificate.number()
         ? Optional.empty()
-        : Optional.of(new WantedTerm(issued, term.series().renewers(), number));
+        : Optional.of(new WantedCertificate(issued, hostCertificate.series().renewers(), number));
   }
 
-  /** The nodes that release this node's terms. */
+  /** The nodes that release this node's host certificates. */
   public List<NodeId> renewers() {
-    HeldTerm term = held;
-    return term == null ? List.of() : term.series().renewers();
+    CurrentCertificate hostCertificate = held;
+    return hostCertificate == null ? List.of() : hostCertificate.series().renewers();
   }
 
-  /** Returns a problem if the term of the hosts is overdue for renewal, or has not begun. */
-  public Optional<Problem> termProblem() {
-    HeldTerm term = held;
+  /** Returns a problem if the host certificate is overdue for renewal, or has not begun. */
+  public Optional<Problem> hostCertificateProblem() {
+    CurrentCertificate hostCertificate = held;
     Instant now = trustedTime().orElse(null);
-    if (term == null || now == null || !term.isLapsing(now)) {
+    if (hostCertificate == null || now == null || !hostCertificate.isLapsing(now)) {
       return Optional.empty();
     }
     String state =
-        now.isBefore(term.from())
-            ? "is not valid before " + term.from()
-            : (term.isValid(now) ? "expires at " : "expired at ") + term.until();
+        now.isBefore(hostCertificate.from())
+            ? "is not valid before " + hostCertificate.from()
+            : (hostCertificate.isValid(now) ? "expires at " : "expired at ")
+                + hostCertificate.until();
     String waiting =
-        term.series().numberAt(now) == term.number()
+        hostCertificate.series().numberAt(now) == hostCertificate.number()
             ? "check the clocks of this node and of the machine with ca.key; then"
             : "the node renews it as soon as it reaches one of %s; if they are gone,"
                 .formatted(
@@ -217,37 +225,40 @@ public final class OwnCertificate implements PortCertificate.Source {
                 "the certificate for this node's addresses and host names %s; its stable name %s stays valid"
                     .formatted(state, HostNames.stableName(node.nodeId())),
                 waiting + " run `rhizome node certify --due`")
-            .withSeverity(term.isValid(now) ? Severity.WARNING : Severity.CRITICAL));
+            .withSeverity(hostCertificate.isValid(now) ? Severity.WARNING : Severity.CRITICAL));
   }
 
-  /** Returns a problem if the term seems overdue, and a dispute about the date may be the cause. */
+  /**
+   * Returns a problem if the host certificate seems overdue, and a dispute about the date may be
+   * the cause.
+   */
   public Optional<Problem> clockProblem() {
-    HeldTerm term = held;
-    if (term == null || !clockDoubted) {
+    CurrentCertificate hostCertificate = held;
+    if (hostCertificate == null || !clockDoubted) {
       return Optional.empty();
     }
     return steadyTime()
-        .filter(term::isLapsing)
+        .filter(hostCertificate::isLapsing)
         .map(
             now ->
                 ProblemKind.CERTIFICATE_EXPIRY.ofThisNode(
                     "the certificate for this node's addresses and host names lasts from %s to %s, and is not renewed while its peers dispute the date"
-                        .formatted(term.from(), term.until()),
+                        .formatted(hostCertificate.from(), hostCertificate.until()),
                     "set the clock that the problem clock-wrong names"));
   }
 
-  /** Returns a problem if none of the node's renewers is still admitted. */
-  public Optional<Problem> renewerProblem(Predicate<NodeId> admitted) {
-    HeldTerm term = held;
-    if (term == null || renewers().isEmpty() || renewers().stream().anyMatch(admitted)) {
+  /** Returns a problem if none of the node's renewers is still enrolled. */
+  public Optional<Problem> renewerProblem(Predicate<NodeId> enrolled) {
+    CurrentCertificate hostCertificate = held;
+    if (hostCertificate == null || renewers().isEmpty() || renewers().stream().anyMatch(enrolled)) {
       return Optional.empty();
     }
-    boolean valid = trustedTime().map(term::isValid).orElse(true);
+    boolean valid = trustedTime().map(hostCertificate::isValid).orElse(true);
     return Optional.of(
         ProblemKind.CERTIFICATE_EXPIRY
             .ofThisNode(
                 "the certificate for this node's addresses and host names ends at %s, and cannot be renewed, because all its renewers have left the mesh"
-                    .formatted(term.until()),
+                    .formatted(hostCertificate.until()),
                 "run `rhizome node certify --due`; if ca.key is lost, run `rhizome mesh replace-ca`")
             .withSeverity(valid ? Severity.WARNING : Severity.CRITICAL));
   }
@@ -255,7 +266,7 @@ public final class OwnCertificate implements PortCertificate.Source {
   /** Returns whether only a new certificate, or a renewer, keeps the hosts valid. */
   public boolean isEnding() {
     Instant last = lastDay;
-    return termProblem().isPresent()
+    return hostCertificateProblem().isPresent()
         || (held != null
             && last != null
             && trustedTime()
@@ -306,8 +317,8 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   /** Returns whether the CA's certificate names a host. */
   public boolean isCertified(String host) {
-    HeldTerm term = held;
-    X509Certificate certificate = term == null ? issued : term.forAll();
+    CurrentCertificate hostCertificate = held;
+    X509Certificate certificate = hostCertificate == null ? issued : hostCertificate.forAll();
     return certificate != null && HostNames.includes(certificate, host);
   }
 

@@ -22,14 +22,14 @@ public final class Signing implements RecordAuthority, Signers {
   private final Identity self;
   private final EnrolledMembers enrolled;
 
-  /** Signs with this node's key and checks against the admitted set. */
+  /** Signs with this node's key and checks against the enrolled set. */
   public Signing(Identity self, EnrolledMembers enrolled) {
     this.self = self;
     this.enrolled = enrolled;
   }
 
   @Override
-  public boolean admits(NodeId sender) {
+  public boolean isEnrolled(NodeId sender) {
     return enrolled.isNode(sender);
   }
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * An admitted node, as this node knows it.
+ * An enrolled node, as this node knows it.
  *
  * @param present true if gossip counts the node as alive or suspect
  * @param lastSeenMillis the time since the epoch when an absent node was last present; 0 if the

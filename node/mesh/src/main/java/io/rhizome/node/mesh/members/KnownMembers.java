@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists every admitted node, present or absent. A leaf lists the nodes of other leaves only after
+ * Lists every enrolled node, present or absent. A leaf lists the nodes of other leaves only after
  * {@link FarMembers#findAll}. Thread-safe; does not block.
  */
 public final class KnownMembers {
@@ -26,28 +26,28 @@ public final class KnownMembers {
     this.enrollments = enrollments;
   }
 
-  /** All admitted nodes, this one included, ordered by id. */
+  /** All enrolled nodes, this one included, ordered by id. */
   public List<KnownMember> all() {
     SortedMap<NodeId, Sighting> seen = sightings.current();
     return listed().map(entry -> describe(entry, seen.get(entry.id()))).toList();
   }
 
-  /** The admitted nodes that are away, ordered by id. */
+  /** The enrolled nodes that are away, ordered by id. */
   public List<KnownMember> absent() {
     return all().stream().filter(member -> !member.present()).toList();
   }
 
-  /** The rights of an admitted node. */
+  /** The rights of an enrolled node. */
   public NodeRights rights(NodeId node) {
     return enrollments.get().rights(node);
   }
 
-  /** Counts the operators' keys that the mesh admits. */
+  /** Counts the operators' keys that the mesh enrolls. */
   public int countOperators() {
     return enrollments.get().operators().size();
   }
 
-  /** Counts the admitted nodes with that status. */
+  /** Counts the enrolled nodes with that status. */
   public long count(Presence status) {
     SortedMap<NodeId, Sighting> seen = sightings.current();
     return listed()

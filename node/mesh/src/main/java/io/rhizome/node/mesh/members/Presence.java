@@ -3,7 +3,7 @@ package io.rhizome.node.mesh.members;
 
 import io.rhizome.gossip.Member;
 
-/** The status of an admitted node: gossip's last verdict, or the lack of one. */
+/** The status of an enrolled node: gossip's last verdict, or the lack of one. */
 public enum Presence {
   ALIVE,
   SUSPECT,

@@ -7,7 +7,7 @@ import io.rhizome.v1.NodeInfo;
 import java.util.List;
 
 /**
- * Shows the limits of a node's admission as labels in lists of nodes, so that filters and the
+ * Shows the limits of a node's enrollment as labels in lists of nodes, so that filters and the
  * console know them. Gossip does not carry them, and no check of rights reads them.
  */
 public final class RightsLabels {

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

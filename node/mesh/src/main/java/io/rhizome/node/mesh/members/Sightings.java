@@ -14,21 +14,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the last sighting of every admitted node, after gossip has forgotten it. Reads the
+ * Keeps the last sighting of every enrolled node, after gossip has forgotten it. Reads the
  * membership whenever it is asked. Thread-safe; does not block.
  */
 public final class Sightings {
   private final Supplier<MembershipView> membership;
-  private final Predicate<NodeId> admitted;
+  private final Predicate<NodeId> enrolled;
   private final LongSupplier wallMillis;
   private SortedMap<NodeId, Sighting> known = Collections.emptySortedMap();
   private @Nullable MembershipView observed;
   private long observedMillis;
 
   public Sightings(
-      Supplier<MembershipView> membership, Predicate<NodeId> admitted, LongSupplier wallMillis) {
+      Supplier<MembershipView> membership, Predicate<NodeId> enrolled, LongSupplier wallMillis) {
     this.membership = membership;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.wallMillis = wallMillis;
   }
 
@@ -59,7 +59,7 @@ public final class Sightings {
           member.id(),
           old == null ? Sighting.of(member, now) : old.update(member, observedMillis, now));
     }
-    next.keySet().removeIf(admitted.negate());
+    next.keySet().removeIf(enrolled.negate());
     known = Collections.unmodifiableSortedMap(next);
     observed = view;
   }
@@ -87,7 +87,7 @@ public final class Sightings {
           own == null
               || (!own.presence().isPresent()
                   && sighting.isAfter(own.incarnation(), own.seenMillis()));
-      if (later && !sighting.presence().isPresent() && admitted.test(sighting.id())) {
+      if (later && !sighting.presence().isPresent() && enrolled.test(sighting.id())) {
         news |= own == null || own.incarnation() < sighting.incarnation();
         // The peer's clock may be ahead.
         long seen = Math.min(sighting.seenMillis(), observedMillis);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Every admitted node, present or absent, with what it held when it was last seen.
+ * Every enrolled node, present or absent, with what it held when it was last seen.
  *
  * <p>Start reading at {@link io.rhizome.node.mesh.members.KnownMembers}. This package may depend on
  * {@code identity} and on the module {@code gossip}.

@@ -6,7 +6,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.ways.LinkGraph;
+import io.rhizome.gossip.swim.paths.LinkGraph;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -21,14 +21,14 @@ import java.util.stream.Stream;
  * gossip reaches the peer. Calls to a peer that is down thus fail without trying relays.
  *
  * @param isInDoubt tests whether the link from this node to a relay may be broken
- * @param ways the paths that the lists of links offer
+ * @param relayPaths the paths that the lists of links offer
  */
 public record PathRanking(
     MembershipView view,
     Member peer,
-    Map<PeerPath, Finding> findings,
+    Map<PeerPath, PathEvidence> findings,
     Predicate<NodeId> isInDoubt,
-    Ways ways) {
+    BestPaths relayPaths) {
   /** The relays that one call tries, and that are probed together. */
   public static final int MAX_RELAYS = 3;
 
@@ -41,8 +41,8 @@ public record PathRanking(
    * @param paths the chosen one; if that has failed, followed by those that work
    * @param lead true if calls take them unprobed, because the direct link is missing or slow
    */
-  public record Ways(LinkGraph graph, List<PeerPath> paths, boolean lead) {
-    static final Ways NONE = new Ways(LinkGraph.EMPTY, List.of(), false);
+  public record BestPaths(LinkGraph graph, List<PeerPath> paths, boolean lead) {
+    static final BestPaths NONE = new BestPaths(LinkGraph.EMPTY, List.of(), false);
   }
 
   /** The classes of paths, best first. */
@@ -54,12 +54,12 @@ public record PathRanking(
 
   /** Returns the paths for a call, best first. There is at least one. */
   public List<PeerPath> forCalls() {
-    List<PeerPath> usual = withoutLeadingWays();
-    if (!ways.lead()) {
+    List<PeerPath> usual = withoutLeadingPaths();
+    if (!relayPaths.lead()) {
       return usual;
     }
     if (peer.reachability() instanceof Reachability.Direct) {
-      return Stream.concat(ways.paths().stream().filter(path -> !fails(path)), usual.stream())
+      return Stream.concat(relayPaths.paths().stream().filter(path -> !fails(path)), usual.stream())
           .distinct()
           .toList();
     }
@@ -68,12 +68,14 @@ public record PathRanking(
     }
     // A connection to a peer that is three links away would only time out.
     boolean remote =
-        !ways.paths().get(0).onward().isEmpty() && peer.reachability() instanceof Reachability.Via;
-    return Stream.concat(ways.paths().stream(), usual.stream())
+        !relayPaths.paths().get(0).onward().isEmpty()
+            && peer.reachability() instanceof Reachability.Via;
+    return Stream.concat(relayPaths.paths().stream(), usual.stream())
         .distinct()
         .filter(
             path ->
-                !(remote && path.isDirect()) && (ways.paths().contains(path) || isPlausible(path)))
+                !(remote && path.isDirect())
+                    && (relayPaths.paths().contains(path) || isPlausible(path)))
         .sorted(Comparator.comparing(this::fails).thenComparing(PeerPath::isDirect))
         .toList();
   }
@@ -86,10 +88,10 @@ public record PathRanking(
         || works(path)
         || (view.reachability(relay) instanceof Reachability.Direct
             && (peer.relaying().relays().contains(relay)
-                || !ways.graph().rulesOutLink(relay, peer.id())));
+                || !relayPaths.graph().rulesOutLink(relay, peer.id())));
   }
 
-  private List<PeerPath> withoutLeadingWays() {
+  private List<PeerPath> withoutLeadingPaths() {
     if (peer.relaying().dialsOutOnly()) {
       return byStanding(behindNat());
     }
@@ -116,7 +118,7 @@ public record PathRanking(
 
   /** True if the paths for a call depend on nothing but the peer's entry and the findings. */
   boolean isSettled() {
-    return !ways.lead()
+    return !relayPaths.lead()
         && !peer.relaying().dialsOutOnly()
         && needsNoDetour(byStanding(direct()).get(0));
   }
@@ -143,7 +145,7 @@ public record PathRanking(
 
   private boolean ignoresProbes(PeerPath path) {
     return path.isDirect()
-        && findings.get(path) instanceof Finding.Fails fails
+        && findings.get(path) instanceof PathEvidence.Fails fails
         && fails.failedProbes() > 0
         && fails.fault() == PathFault.UNREACHABLE;
   }
@@ -161,7 +163,7 @@ public record PathRanking(
   public List<PeerPath> toProbe() {
     boolean troubled =
         PeerPaths.isBehindBrokenLink(peer)
-            || findings.values().stream().anyMatch(Finding.Fails.class::isInstance);
+            || findings.values().stream().anyMatch(PathEvidence.Fails.class::isInstance);
     List<PeerPath> preferred = peer.relaying().dialsOutOnly() ? behindNat() : direct();
     List<PeerPath> direct = preferred.stream().filter(PeerPath::isDirect).toList();
     Stream<PeerPath> all = preferred.stream();
@@ -170,7 +172,7 @@ public record PathRanking(
       all = Stream.concat(all, Stream.concat(reverse(), detours.limit(MAX_RELAYS)));
     }
     return Stream.of(
-            ways.paths().stream().limit(1).filter(this::needsProbe),
+            relayPaths.paths().stream().limit(1).filter(this::needsProbe),
             all.takeWhile(path -> troubled && !works(path)).filter(path -> !leadsIntoDoubt(path)),
             direct.stream().filter(path -> direct.size() > 1 && isUnprobed(path)))
         .flatMap(paths -> paths)
@@ -181,28 +183,29 @@ public record PathRanking(
 
   /**
    * True for an address that has failed a probe, if the lists have no such link either and their
-   * way serves. Gossip notices a new link, at far less cost than further probes.
+   * path serves. Gossip notices a new link, at far less cost than further probes.
    */
   private boolean isMissingLink(PeerPath path) {
     return path.isDirect()
-        && findings.get(path) instanceof Finding.Fails fails
+        && findings.get(path) instanceof PathEvidence.Fails fails
         && fails.failedProbes() > 0
         && fails.fault() != PathFault.STALLED
-        && ways.lead()
+        && relayPaths.lead()
         && peer.reachability() instanceof Reachability.Via
-        && !fails(ways.paths().get(0))
-        && ways.graph().rulesOutLink(view.self(), peer.id());
+        && !fails(relayPaths.paths().get(0))
+        && relayPaths.graph().rulesOutLink(view.self(), peer.id());
   }
 
-  /** A chosen way that has failed takes calls again only after a probe, if another works. */
-  private boolean needsProbe(PeerPath way) {
-    return ways.lead() && fails(way) && !leadsIntoDoubt(way);
+  /** A chosen path that has failed takes calls again only after a probe, if another works. */
+  private boolean needsProbe(PeerPath relayPath) {
+    return relayPaths.lead() && fails(relayPath) && !leadsIntoDoubt(relayPath);
   }
 
   private boolean isUnprobed(PeerPath path) {
-    Finding finding = findings.get(path);
+    PathEvidence finding = findings.get(path);
     return finding == null
-        || (finding instanceof Finding.Works works && works.rttNanos() == Finding.Works.UNPROBED);
+        || (finding instanceof PathEvidence.Works works
+            && works.rttNanos() == PathEvidence.Works.UNPROBED);
   }
 
   public boolean works(PeerPath path) {
@@ -214,8 +217,8 @@ public record PathRanking(
   }
 
   private Standing standing(PeerPath path) {
-    Finding finding = findings.get(path);
-    if (finding instanceof Finding.Fails || leadsIntoDoubt(path)) {
+    PathEvidence finding = findings.get(path);
+    if (finding instanceof PathEvidence.Fails || leadsIntoDoubt(path)) {
       return Standing.FAILS;
     }
     return finding == null ? Standing.UNTRIED : Standing.WORKS;
@@ -245,13 +248,15 @@ public record PathRanking(
   }
 
   private long rttNanos(PeerPath path) {
-    return path.isDirect() && findings.get(path) instanceof Finding.Works works
+    return path.isDirect() && findings.get(path) instanceof PathEvidence.Works works
         ? works.rttNanos()
         : 0;
   }
 
   private long failedNanos(PeerPath path) {
-    return findings.get(path) instanceof Finding.Fails fails ? fails.atNanos() : Long.MIN_VALUE;
+    return findings.get(path) instanceof PathEvidence.Fails fails
+        ? fails.atNanos()
+        : Long.MIN_VALUE;
   }
 
   /** Returns a path for each address of the peer, in the order of its own preference. */
@@ -274,7 +279,7 @@ public record PathRanking(
   private List<PeerPath> detours() {
     return byStanding(
         Stream.concat(
-                ways.paths().stream(),
+                relayPaths.paths().stream(),
                 PeerPaths.detours(view, peer).stream()
                     .map(relay -> PeerPath.through(peer.id(), relay))
                     .filter(this::isPlausible))

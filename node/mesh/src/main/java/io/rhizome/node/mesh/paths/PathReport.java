@@ -25,7 +25,7 @@ public record PathReport(
     long lastedNanos) {
   /** How well a peer is reached. */
   public enum State {
-    /** Calls take a direct path, a faster way, or a relay to a peer that can only dial out. */
+    /** Calls take a direct path, a faster path, or a relay to a peer that can only dial out. */
     USUAL,
     /** The direct paths are broken, and calls go around them. */
     DETOUR,

@@ -29,13 +29,14 @@ final class PathReports {
             .filter(ranking::fails)
             .findFirst()
             .orElse(null);
-    Finding.Fails failure =
-        ranking.findings().get(rejected == null ? best : rejected) instanceof Finding.Fails fails
+    PathEvidence.Fails failure =
+        ranking.findings().get(rejected == null ? best : rejected)
+                instanceof PathEvidence.Fails fails
             ? fails
             : null;
     boolean around = !best.isDirect() && !peer.relaying().dialsOutOnly();
     if (state == null || failure == null) {
-      boolean shortcut = ranking.ways().lead() && PeerPaths.hasAnswered(peer);
+      boolean shortcut = ranking.relayPaths().lead() && PeerPaths.hasAnswered(peer);
       return new PathReport(
           best,
           around && !shortcut ? State.DETOUR : State.USUAL,

@@ -5,9 +5,9 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.ways.LinkGraph;
-import io.rhizome.gossip.swim.ways.Way;
-import io.rhizome.gossip.swim.ways.WayChoice;
+import io.rhizome.gossip.swim.paths.LinkGraph;
+import io.rhizome.gossip.swim.paths.RelayPath;
+import io.rhizome.gossip.swim.paths.RelayPathSelector;
 import io.rhizome.node.mesh.link.ClosedLinks;
 import io.rhizome.node.mesh.link.LinkProfile;
 import io.rhizome.node.mesh.link.PathWatch.Trust;
@@ -59,10 +59,10 @@ public final class PathTable {
   private final Function<NodeId, LinkProfile> links;
   private final Map<NodeId, PeerState> peers = new ConcurrentHashMap<>();
 
-  private final WayChoice ways = new WayChoice();
+  private final RelayPathSelector relayPaths = new RelayPathSelector();
   private volatile ClosedLinks closedLinks = ClosedLinks.NONE;
 
-  /** The id of this node; null until a way was chosen. */
+  /** The id of this node; null until a path was chosen. */
   private volatile @Nullable NodeId self;
 
   /** The members that gossip reaches only through a helper, each with the time since when. */
@@ -86,15 +86,15 @@ public final class PathTable {
     return new PathTable(peer -> LinkProfile.UNKNOWN);
   }
 
-  /** The choice of ways over several links, with their graph. */
-  public WayChoice ways() {
-    return ways;
+  /** The choice of paths over several links, with their graph. */
+  public RelayPathSelector relayPaths() {
+    return relayPaths;
   }
 
-  /** Sets the links that a way passes only if no other is left. */
+  /** Sets the links that a path passes only if no other is left. */
   public void setClosedLinks(ClosedLinks closed) {
     closedLinks = closed;
-    ways.setClosedLinks(closed);
+    relayPaths.setClosedLinks(closed);
   }
 
   public ClosedLinks closedLinks() {
@@ -102,20 +102,20 @@ public final class PathTable {
   }
 
   /**
-   * Returns the way of a path that has answered a request, if its round trip is to be measured now;
-   * otherwise null. The result goes to {@link WayChoice#onTimed}.
+   * Returns the path of a path that has answered a request, if its round trip is to be measured
+   * now; otherwise null. The result goes to {@link RelayPathSelector#onTimed}.
    */
-  public @Nullable Way startTiming(long nowNanos, PeerPath path) {
+  public @Nullable RelayPath startTiming(long nowNanos, PeerPath path) {
     NodeId own = self;
     if (own == null || path.isDirect()) {
       return null;
     }
-    Way way = new Way(path.relays(own), path.peer());
-    return ways.startTiming(nowNanos, way, isMetered(path.peer())) ? way : null;
+    RelayPath relayPath = new RelayPath(path.relays(own), path.peer());
+    return relayPaths.startTiming(nowNanos, relayPath, isMetered(path.peer())) ? relayPath : null;
   }
 
   /** Returns the relays that an unrestricted call to a peer passes, in order. */
-  public List<NodeId> way(long nowNanos, MembershipView view, Member peer) {
+  public List<NodeId> relayPath(long nowNanos, MembershipView view, Member peer) {
     return toTry(nowNanos, view, peer).get(0).relays(view.self());
   }
 
@@ -130,14 +130,14 @@ public final class PathTable {
         peer,
         findings(peer.id()),
         relay -> !relay.equals(view.self()) && isInDoubt(nowNanos, relay),
-        waysTo(nowNanos, view, peer, mayRelay));
+        relayPathsTo(nowNanos, view, peer, mayRelay));
   }
 
-  private PathRanking.Ways waysTo(
+  private PathRanking.BestPaths relayPathsTo(
       long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
-    LinkGraph graph = ways.graph(view);
+    LinkGraph graph = relayPaths.graph(view);
     if (graph.isEmpty() || hasUsualRelay(peer, mayRelay)) {
-      return PathRanking.Ways.NONE;
+      return PathRanking.BestPaths.NONE;
     }
     self = view.self();
     PeerState state = peers.get(peer.id());
@@ -145,50 +145,50 @@ public final class PathTable {
         peer.reachability() instanceof Reachability.Direct
             && state != null
             && state.hasOnlyFailedAddresses();
-    Way way = chooseWay(nowNanos, view, peer, mayRelay, justBroken);
-    if (way == null && peer.reachability() instanceof Reachability.Via) {
-      // The call will be refused, with the rule that forbids this way.
-      way = chooseWay(nowNanos, view, peer, any -> true, false);
+    RelayPath relayPath = chooseRelayPath(nowNanos, view, peer, mayRelay, justBroken);
+    if (relayPath == null && peer.reachability() instanceof Reachability.Via) {
+      // The call will be refused, with the rule that forbids this path.
+      relayPath = chooseRelayPath(nowNanos, view, peer, any -> true, false);
     }
-    if (way == null) {
-      return PathRanking.Ways.NONE;
+    if (relayPath == null) {
+      return PathRanking.BestPaths.NONE;
     }
-    PeerPath chosen = PeerPath.along(view, way);
-    Map<PeerPath, Finding> findings = findings(peer.id());
+    PeerPath chosen = PeerPath.along(view, relayPath);
+    Map<PeerPath, PathEvidence> findings = findings(peer.id());
     List<PeerPath> paths = new ArrayList<>(List.of(chosen));
     if (hasFailed(chosen)) {
       findings.keySet().stream()
           .filter(path -> !path.onward().isEmpty() && works(path))
           .forEach(paths::add);
     }
-    // Calls to a peer that seems down try no new way.
+    // Calls to a peer that seems down try no new path.
     boolean untriedToSilent =
         peer.reachability() instanceof Reachability.None && !findings.containsKey(chosen);
-    return new PathRanking.Ways(graph, paths, !justBroken && !untriedToSilent);
+    return new PathRanking.BestPaths(graph, paths, !justBroken && !untriedToSilent);
   }
 
   /**
    * This node doubts a link of its own before the lists do, and then prefers another first relay.
    */
-  private @Nullable Way chooseWay(
+  private @Nullable RelayPath chooseRelayPath(
       long nowNanos,
       MembershipView view,
       Member peer,
       Predicate<NodeId> mayRelay,
       boolean justBroken) {
-    Way way =
+    RelayPath relayPath =
         justBroken
-            ? ways.around(nowNanos, view, peer.id(), mayRelay)
-            : ways.choose(nowNanos, view, peer.id(), mayRelay);
-    if (way == null
-        || !isInDoubt(nowNanos, way.relays().get(0))
+            ? relayPaths.around(nowNanos, view, peer.id(), mayRelay)
+            : relayPaths.choose(nowNanos, view, peer.id(), mayRelay);
+    if (relayPath == null
+        || !isInDoubt(nowNanos, relayPath.relays().get(0))
         || (!justBroken && peer.reachability() instanceof Reachability.Direct)) {
-      return way;
+      return relayPath;
     }
-    NodeId doubted = way.relays().get(0);
-    Way other =
-        ways.around(nowNanos, view, peer.id(), mayRelay.and(relay -> !relay.equals(doubted)));
-    return other == null ? way : other;
+    NodeId doubted = relayPath.relays().get(0);
+    RelayPath other =
+        relayPaths.around(nowNanos, view, peer.id(), mayRelay.and(relay -> !relay.equals(doubted)));
+    return other == null ? relayPath : other;
   }
 
   /** Any node may dial the relay of a peer behind a NAT, also over a link that no list has. */
@@ -199,15 +199,15 @@ public final class PathTable {
         && !hasFailed(PeerPath.through(peer.id(), via.relay()));
   }
 
-  /** Tells the choice of ways the latest finding about a circuit. */
-  private void reportToWays(long nowNanos, PeerPath path) {
+  /** Tells the choice of paths the latest finding about a circuit. */
+  private void reportToPaths(long nowNanos, PeerPath path) {
     NodeId own = self;
     if (own != null && !path.isDirect()) {
-      Way way = new Way(path.relays(own), path.peer());
+      RelayPath relayPath = new RelayPath(path.relays(own), path.peer());
       if (hasFailed(path)) {
-        ways.onFailed(nowNanos, way);
+        relayPaths.onFailed(nowNanos, relayPath);
       } else {
-        ways.onWorked(way);
+        relayPaths.onWorked(relayPath);
       }
     }
   }
@@ -221,7 +221,7 @@ public final class PathTable {
     if (state != null
         && known != null
         && known.holdFor(peer, state.findings)
-        && ways.graph(view).isEmpty()) {
+        && relayPaths.graph(view).isEmpty()) {
       return known.paths();
     }
     PathRanking ranking = ranking(nowNanos, view, peer);
@@ -232,7 +232,7 @@ public final class PathTable {
     return paths;
   }
 
-  private Map<PeerPath, Finding> findings(NodeId peer) {
+  private Map<PeerPath, PathEvidence> findings(NodeId peer) {
     PeerState state = peers.get(peer);
     return state == null ? Map.of() : state.findings;
   }
@@ -249,27 +249,27 @@ public final class PathTable {
   }
 
   /**
-   * Returns the chosen way to a peer without a direct link, if it is permitted and works; otherwise
-   * null. It would rank first, so a request that takes it needs no ranking.
+   * Returns the chosen path to a peer without a direct link, if it is permitted and works;
+   * otherwise null. It would rank first, so a request that takes it needs no ranking.
    */
-  public @Nullable PeerPath settledWay(
+  public @Nullable PeerPath settledPath(
       long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
     PeerState state = PeerPaths.isBehindBrokenLink(peer) ? peers.get(peer.id()) : null;
-    Way way =
+    RelayPath relayPath =
         state != null && state.hasOnlyFailedAddresses()
-            ? ways.choose(nowNanos, view, peer.id(), mayRelay)
+            ? relayPaths.choose(nowNanos, view, peer.id(), mayRelay)
             : null;
-    if (way == null || isInDoubt(nowNanos, way.relays().get(0))) {
+    if (relayPath == null || isInDoubt(nowNanos, relayPath.relays().get(0))) {
       return null;
     }
-    PeerPath path = PeerPath.along(view, way);
+    PeerPath path = PeerPath.along(view, relayPath);
     return works(path) ? path : null;
   }
 
   /** Returns one relay for each path of a restricted call: a forbidden one, if the path has any. */
   public List<NodeId> relays(
       long nowNanos, MembershipView view, Member peer, Predicate<NodeId> mayRelay) {
-    PeerPath settled = settledWay(nowNanos, view, peer, mayRelay);
+    PeerPath settled = settledPath(nowNanos, view, peer, mayRelay);
     if (settled != null) {
       return List.of(settled.firstHop());
     }
@@ -320,28 +320,28 @@ public final class PathTable {
   }
 
   public boolean hasFailed(PeerPath path) {
-    return findings(path.peer()).get(path) instanceof Finding.Fails;
+    return findings(path.peer()).get(path) instanceof PathEvidence.Fails;
   }
 
   public boolean works(PeerPath path) {
-    return findings(path.peer()).get(path) instanceof Finding.Works;
+    return findings(path.peer()).get(path) instanceof PathEvidence.Works;
   }
 
   /**
    * True if a call that waits on a stalled or unfinished connection should move to the best path
    * that it may use. Probes end at the first path that works, so a call that may not use that one
-   * takes its own best unprobed. So does a call whose way has failed or has left the lists of
+   * takes its own best unprobed. So does a call whose path has failed or has left the lists of
    * links.
    *
-   * @param followsWay true if the first of the ranked paths comes from those lists
+   * @param followsPath true if the first of the ranked paths comes from those lists
    */
   public boolean isBetter(
       long nowNanos,
       PeerPath allowed,
       PeerPath current,
       List<PeerPath> ranked,
-      boolean followsWay) {
-    boolean lost = followsWay && (hasFailed(current) || !ranked.contains(current));
+      boolean followsPath) {
+    boolean lost = followsPath && (hasFailed(current) || !ranked.contains(current));
     return works(allowed)
         || ((lost || works(ranked.get(0)))
             && !hasFailed(allowed)
@@ -350,17 +350,17 @@ public final class PathTable {
 
   /** True if a path works, and has done so after a time. */
   public boolean hasWorkedSince(PeerPath path, long nanos) {
-    return findings(path.peer()).get(path) instanceof Finding.Works works
+    return findings(path.peer()).get(path) instanceof PathEvidence.Works works
         && works.atNanos() - nanos > 0;
   }
 
   public Trust trust(PeerPath path) {
-    Map<PeerPath, Finding> findings = findings(path.peer());
-    if (!(findings.get(path) instanceof Finding.Fails fails)) {
+    Map<PeerPath, PathEvidence> findings = findings(path.peer());
+    if (!(findings.get(path) instanceof PathEvidence.Fails fails)) {
       return Trust.TRUSTED;
     }
     return fails.failedProbes() > 0
-            && findings.values().stream().anyMatch(Finding.Works.class::isInstance)
+            && findings.values().stream().anyMatch(PathEvidence.Works.class::isInstance)
         ? Trust.REPLACED
         : Trust.DOUBTED;
   }
@@ -388,7 +388,7 @@ public final class PathTable {
       failures.merge(fault, 1L, Long::sum);
     }
     state(nowNanos, path.peer()).onFailed(nowNanos, path, fault);
-    reportToWays(nowNanos, path);
+    reportToPaths(nowNanos, path);
   }
 
   /** Counts how often a path that calls used has begun to fail with a fault. */
@@ -399,10 +399,11 @@ public final class PathTable {
   /** Records the late answer to a ping. */
   public synchronized void onPingAnswered(long nowNanos, PeerPath path, long sentNanos) {
     state(nowNanos, path.peer()).slowdown.onLateAnswer(nowNanos, sentNanos);
-    if (findings(path.peer()).get(path) instanceof Finding.Fails fails
+    if (findings(path.peer()).get(path) instanceof PathEvidence.Fails fails
         && fails.fault() == PathFault.SILENT) {
-      state(nowNanos, path.peer()).put(path, new Finding.Works(nowNanos, Finding.Works.UNPROBED));
-      reportToWays(nowNanos, path);
+      state(nowNanos, path.peer())
+          .put(path, new PathEvidence.Works(nowNanos, PathEvidence.Works.UNPROBED));
+      reportToPaths(nowNanos, path);
     }
   }
 
@@ -425,16 +426,16 @@ public final class PathTable {
     if (state == null) {
       return false;
     }
-    Finding before = state.findings.get(path);
+    PathEvidence before = state.findings.get(path);
     boolean news =
         before == null
-            || (before instanceof Finding.Fails fails
+            || (before instanceof PathEvidence.Fails fails
                 && fails.fault() != PathFault.STALLED
                 && connectedNanos - fails.sinceNanos() > 0);
     if (news) {
       synchronized (this) {
-        state.put(path, new Finding.Works(nowNanos, Finding.Works.UNPROBED));
-        reportToWays(nowNanos, path);
+        state.put(path, new PathEvidence.Works(nowNanos, PathEvidence.Works.UNPROBED));
+        reportToPaths(nowNanos, path);
       }
     }
     return news;
@@ -455,7 +456,7 @@ public final class PathTable {
     }
     state.schedule.onEnded(nowNanos, path, fault == null, links.apply(path.peer()));
     state.onProbed(nowNanos, probe, fault, rttNanos);
-    reportToWays(nowNanos, path);
+    reportToPaths(nowNanos, path);
   }
 
   /** Records that a probe has ended without a finding. The next needs no pause. */

@@ -4,13 +4,13 @@ package io.rhizome.node.mesh.paths;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A way to a peer: one of its addresses, or a circuit through a first hop.
+ * A path to a peer: one of its addresses, or a circuit through a first hop.
  *
  * @param firstHop the peer if the path is direct; this node if the peer opens the connection;
  *     otherwise a relay
@@ -24,13 +24,13 @@ public record PeerPath(
   }
 
   /**
-   * Returns the circuit along a way. It begins at this node if the first relay can only dial out.
+   * Returns the circuit along a path. It begins at this node if the first relay can only dial out.
    */
-  static PeerPath along(MembershipView view, Way way) {
-    List<NodeId> relays = way.relays();
+  static PeerPath along(MembershipView view, RelayPath relayPath) {
+    List<NodeId> relays = relayPath.relays();
     return PeerPaths.canDial(view, relays.get(0))
-        ? new PeerPath(way.peer(), relays.get(0), null, relays.subList(1, relays.size()))
-        : new PeerPath(way.peer(), view.self(), null, relays);
+        ? new PeerPath(relayPath.peer(), relays.get(0), null, relays.subList(1, relays.size()))
+        : new PeerPath(relayPath.peer(), view.self(), null, relays);
   }
 
   /** Returns the third nodes on the path, in order. */

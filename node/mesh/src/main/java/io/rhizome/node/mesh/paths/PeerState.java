@@ -26,7 +26,7 @@ final class PeerState {
   private static final int MAX_FINDINGS = 24;
 
   volatile @Nullable SettledPaths settled;
-  volatile Map<PeerPath, Finding> findings = Map.of();
+  volatile Map<PeerPath, PathEvidence> findings = Map.of();
 
   /** The end of the time in which a ping on a direct path may still be answered. */
   volatile long doubtedUntilNanos;
@@ -35,7 +35,7 @@ final class PeerState {
   volatile List<PeerPath> direct = List.of();
 
   final ProbeSchedule schedule;
-  final Slowdown slowdown;
+  final SlowLinkDetector slowdown;
   private @Nullable Setting setting;
   private @Nullable Reachability reachability;
   long usedNanos;
@@ -63,39 +63,39 @@ final class PeerState {
   }
 
   /** The direct paths for calls, which hold as long as the peer's entry and the findings do. */
-  record SettledPaths(Member peer, Map<PeerPath, Finding> findings, List<PeerPath> paths) {
+  record SettledPaths(Member peer, Map<PeerPath, PathEvidence> findings, List<PeerPath> paths) {
     @SuppressWarnings("ReferenceEquality") // Both are replaced when they change.
-    boolean holdFor(Member currentPeer, Map<PeerPath, Finding> currentFindings) {
+    boolean holdFor(Member currentPeer, Map<PeerPath, PathEvidence> currentFindings) {
       return peer == currentPeer && findings == currentFindings;
     }
   }
 
   PeerState(long nowNanos) {
     schedule = new ProbeSchedule(nowNanos);
-    slowdown = new Slowdown(nowNanos);
+    slowdown = new SlowLinkDetector(nowNanos);
     doubtedUntilNanos = nowNanos;
     usedNanos = nowNanos;
     troubleNanos = nowNanos;
   }
 
-  void put(PeerPath path, Finding finding) {
-    Map<PeerPath, Finding> all = new HashMap<>(findings);
+  void put(PeerPath path, PathEvidence finding) {
+    Map<PeerPath, PathEvidence> all = new HashMap<>(findings);
     all.put(path, finding);
     if (all.size() > MAX_FINDINGS) {
       all.entrySet().stream()
           .filter(entry -> !entry.getKey().isDirect() && !entry.getKey().equals(path))
           .min(
               Map.Entry.comparingByValue(
-                  Comparator.comparing((Finding known) -> known instanceof Finding.Works)
-                      .thenComparingLong(Finding::atNanos)))
+                  Comparator.comparing((PathEvidence known) -> known instanceof PathEvidence.Works)
+                      .thenComparingLong(PathEvidence::atNanos)))
           .map(Map.Entry::getKey)
           .ifPresent(all::remove);
     }
     findings = all;
   }
 
-  void forget(BiPredicate<PeerPath, Finding> which) {
-    Map<PeerPath, Finding> all = new HashMap<>(findings);
+  void forget(BiPredicate<PeerPath, PathEvidence> which) {
+    Map<PeerPath, PathEvidence> all = new HashMap<>(findings);
     all.entrySet().removeIf(entry -> which.test(entry.getKey(), entry.getValue()));
     findings = all;
   }
@@ -108,24 +108,24 @@ final class PeerState {
   boolean hasOnlyFailedAddresses() {
     boolean fails = false;
     boolean works = false;
-    for (Map.Entry<PeerPath, Finding> entry : findings.entrySet()) {
-      fails |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Fails;
-      works |= entry.getKey().isDirect() && entry.getValue() instanceof Finding.Works;
+    for (Map.Entry<PeerPath, PathEvidence> entry : findings.entrySet()) {
+      fails |= entry.getKey().isDirect() && entry.getValue() instanceof PathEvidence.Fails;
+      works |= entry.getKey().isDirect() && entry.getValue() instanceof PathEvidence.Works;
     }
     return fails && !works;
   }
 
   /** See {@link PathTable#isBlocked}. */
   boolean isBlocked() {
-    Map<PeerPath, Finding> known = findings;
+    Map<PeerPath, PathEvidence> known = findings;
     for (PeerPath path : direct) {
-      if (!(known.get(path) instanceof Finding.Fails fails) || fails.failedProbes() == 0) {
+      if (!(known.get(path) instanceof PathEvidence.Fails fails) || fails.failedProbes() == 0) {
         return false;
       }
     }
     boolean ignored = false;
-    for (Finding finding : known.values()) {
-      if (!(finding instanceof Finding.Fails fails)) {
+    for (PathEvidence finding : known.values()) {
+      if (!(finding instanceof PathEvidence.Fails fails)) {
         return false;
       }
       ignored |= fails.failedProbes() > 0 && fails.fault() != PathFault.REFUSED;
@@ -135,11 +135,11 @@ final class PeerState {
 
   void onFailed(long nowNanos, PeerPath path, PathFault fault) {
     troubleNanos = nowNanos;
-    if (findings.get(path) instanceof Finding.Fails before) {
+    if (findings.get(path) instanceof PathEvidence.Fails before) {
       boolean saysMore = before.failedProbes() == 0 && fault != PathFault.SILENT;
       put(
           path,
-          new Finding.Fails(
+          new PathEvidence.Fails(
               nowNanos,
               before.sinceNanos(),
               saysMore ? fault : before.fault(),
@@ -153,30 +153,30 @@ final class PeerState {
     faults++;
     forget(
         (other, finding) ->
-            finding instanceof Finding.Works
+            finding instanceof PathEvidence.Works
                 && nowNanos - finding.atNanos() > STALE_NANOS
                 && (path.isDirect() || !other.isDirect()));
-    put(path, new Finding.Fails(nowNanos, nowNanos, fault, 0));
+    put(path, new PathEvidence.Fails(nowNanos, nowNanos, fault, 0));
     schedule.hasten(path::equals);
   }
 
   /** See {@link PathTable#onProbed}. */
   void onProbed(long nowNanos, Probe probe, @Nullable PathFault fault, long rttNanos) {
     PeerPath path = probe.path();
-    Finding before = findings.get(path);
+    PathEvidence before = findings.get(path);
     if (fault == null) {
-      put(path, new Finding.Works(nowNanos, rttNanos));
+      put(path, new PathEvidence.Works(nowNanos, rttNanos));
       if (!path.isDirect()) {
         // The link may just have healed, or the peer was starting when it refused a connection.
         schedule.hasten(PeerPath::isDirect);
       }
     } else if (!isOutdated(probe, fault, before)) {
-      Finding.Fails earlier = before instanceof Finding.Fails fails ? fails : null;
+      PathEvidence.Fails earlier = before instanceof PathEvidence.Fails fails ? fails : null;
       int failedProbes = earlier != null && earlier.fault() == fault ? earlier.failedProbes() : 0;
       troubleNanos = nowNanos;
       put(
           path,
-          new Finding.Fails(
+          new PathEvidence.Fails(
               nowNanos,
               earlier == null ? nowNanos : earlier.sinceNanos(),
               fault,
@@ -185,10 +185,10 @@ final class PeerState {
   }
 
   /** The link may have healed after a probe's last packet. Small calls do not refute a stall. */
-  private static boolean isOutdated(Probe probe, PathFault fault, @Nullable Finding before) {
-    return before instanceof Finding.Works works
+  private static boolean isOutdated(Probe probe, PathFault fault, @Nullable PathEvidence before) {
+    return before instanceof PathEvidence.Works works
         && works.atNanos() - probe.startedNanos() > 0
-        && (fault != PathFault.STALLED || works.rttNanos() != Finding.Works.UNPROBED);
+        && (fault != PathFault.STALLED || works.rttNanos() != PathEvidence.Works.UNPROBED);
   }
 
   /** Returns the peer's state, which is a new one if this one is void. */
@@ -204,7 +204,7 @@ final class PeerState {
       state.forget(
           (path, finding) ->
               path.isDirect()
-                  && (finding instanceof Finding.Works
+                  && (finding instanceof PathEvidence.Works
                       || !setting.addresses().contains(path.address())));
       state.schedule.hastenAll(nowNanos);
     }
@@ -213,10 +213,10 @@ final class PeerState {
     if (state.reachability != null
         && !state.reachability.getClass().equals(reachability.getClass())) {
       if (PeerPaths.isBehindBrokenLink(peer)) {
-        state.forget((path, finding) -> path.isDirect() && finding instanceof Finding.Works);
-        // The lists show a way again, so its earlier failure is out of date.
+        state.forget((path, finding) -> path.isDirect() && finding instanceof PathEvidence.Works);
+        // The lists show a path again, so its earlier failure is out of date.
         state.forget(
-            (path, finding) -> !path.onward().isEmpty() && finding instanceof Finding.Fails);
+            (path, finding) -> !path.onward().isEmpty() && finding instanceof PathEvidence.Fails);
       } else if (reachability instanceof Reachability.Direct) {
         state.schedule.hasten(PeerPath::isDirect);
       }

@@ -39,13 +39,14 @@ final class ProbePlanner {
       state.unservedSinceNanos = nowNanos;
       state.schedule.hastenAll(nowNanos);
     }
-    if (!state.served && served && ranking.ways().lead()) {
+    if (!state.served && served && ranking.relayPaths().lead()) {
       state.schedule.hastenAll(nowNanos);
     }
     state.served = served;
     state.direct = peer.relaying().dialsOutOnly() ? List.of() : ranking.direct();
     if (best.isDirect() && ranking.works(best)) {
-      state.forget((path, finding) -> !path.isDirect() && !ranking.ways().paths().contains(path));
+      state.forget(
+          (path, finding) -> !path.isDirect() && !ranking.relayPaths().paths().contains(path));
     }
     boolean down = PeerPaths.seemsDown(peer);
     if (down && link.isMetered()) {
@@ -80,7 +81,7 @@ final class ProbePlanner {
    */
   private static boolean needsPadding(
       long nowNanos, PeerState state, PeerPath path, LinkProfile link) {
-    if (state.findings.get(path) instanceof Finding.Fails fails
+    if (state.findings.get(path) instanceof PathEvidence.Fails fails
         && fails.fault() == PathFault.STALLED) {
       return true;
     }

@@ -7,7 +7,7 @@ import io.grpc.StatusException;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.mesh.paths.PeerPaths;
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens this relay's part of a way, and asks the next relay for the rest. The circuits of all
+ * Opens this relay's part of a path, and asks the next relay for the rest. The circuits of all
  * relays then carry one TLS connection between the ends. A relay never chooses a node itself, since
  * only the caller knows which ones its data may pass. Thread-safe; does not block.
  */
@@ -55,7 +55,8 @@ final class CircuitChain {
   }
 
   /** Handles a peer's request, and returns the peer's ticket. */
-  RelayTicket open(NodeId caller, Way rest, OpenCircuitRequest request) throws StatusException {
+  RelayTicket open(NodeId caller, RelayPath rest, OpenCircuitRequest request)
+      throws StatusException {
     RelayTicket ticket;
     if (request.getEndsHere()) {
       Circuits.Reserved part = circuits.openPart(caller, membership.get().self());
@@ -74,8 +75,8 @@ final class CircuitChain {
     return ticket;
   }
 
-  /** Opens a circuit along the rest of a way, and returns the caller's ticket. */
-  RelayTicket open(NodeId caller, Way rest) throws StatusException {
+  /** Opens a circuit along the rest of a path, and returns the caller's ticket. */
+  RelayTicket open(NodeId caller, RelayPath rest) throws StatusException {
     MembershipView view = membership.get();
     boolean hiddenFromTarget =
         channels.links().dialsOutOnly(view.self()) && !channels.links().dialsOutOnly(rest.peer());
@@ -93,7 +94,7 @@ final class CircuitChain {
     NodeId next = nodes.get(0);
     Circuits.Reserved part = circuits.openPart(caller, next);
     OpenCircuitRequest.Builder request =
-        Circuits.request(new Way(rest.relays().stream().skip(1).toList(), rest.peer()))
+        Circuits.request(new RelayPath(rest.relays().stream().skip(1).toList(), rest.peer()))
             .setEndsHere(rest.isDirect());
     boolean dials = PeerPaths.canDial(view, next);
     if (!dials) {

@@ -8,7 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.CollectTicketsResponse;
 import io.rhizome.mesh.v1.DialBackRequest;
@@ -49,7 +49,7 @@ final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
   @Override
   public void openCircuit(OpenCircuitRequest request, StreamObserver<OpenCircuitResponse> reply) {
     try {
-      Way rest = readWay(request);
+      RelayPath rest = readPath(request);
       CircuitChain started = chain.get();
       if (started == null) {
         throw unavailable("this node is starting");
@@ -62,19 +62,19 @@ final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     }
   }
 
-  private static Way readWay(OpenCircuitRequest request) throws StatusException {
-    if (request.getOnwardCount() + 2 > Way.MAX_LINKS) {
+  private static RelayPath readPath(OpenCircuitRequest request) throws StatusException {
+    if (request.getOnwardCount() + 2 > RelayPath.MAX_LINKS) {
       throw Status.INVALID_ARGUMENT
           .withDescription(
               "onward has %d relays; a path has at most %d links"
-                  .formatted(request.getOnwardCount(), Way.MAX_LINKS))
+                  .formatted(request.getOnwardCount(), RelayPath.MAX_LINKS))
           .asException();
     }
     List<NodeId> onward = new ArrayList<>();
     for (ByteString id : request.getOnwardList()) {
       onward.add(readId("onward", id));
     }
-    return new Way(onward, readId("target", request.getTarget()));
+    return new RelayPath(onward, readId("target", request.getTarget()));
   }
 
   private static NodeId readId(String field, ByteString id) throws StatusException {

@@ -6,8 +6,8 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.gossip.swim.port.RelayAdvice;
-import io.rhizome.gossip.swim.ways.Way;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.DialBackRequest;
@@ -184,7 +184,8 @@ public final class Relays implements AutoCloseable {
     Member member = membership.get().members().get(target);
     try {
       if (!path.onward().isEmpty()) {
-        return CompletableFuture.completedFuture(onward.open(self, new Way(path.onward(), target)));
+        return CompletableFuture.completedFuture(
+            onward.open(self, new RelayPath(path.onward(), target)));
       }
       if (member == null || member.relaying().dialsOutOnly()) {
         return CompletableFuture.completedFuture(circuits.open(self, target));

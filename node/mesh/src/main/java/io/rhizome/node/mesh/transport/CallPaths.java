@@ -47,7 +47,7 @@ final class CallPaths implements FailoverCall.Paths {
   private int moves;
 
   /** True if the latest ranking took its first path from the lists of links. */
-  private boolean followsWay;
+  private boolean followsPath;
 
   /** The first direct path on which the peer's host did not answer at all. */
   private @Nullable PeerPath unanswered;
@@ -117,7 +117,7 @@ final class CallPaths implements FailoverCall.Paths {
         }
       }
     }
-    // A settled way comes alone. If its relay has just left, the other paths get their turn.
+    // A settled path comes alone. If its relay has just left, the other paths get their turn.
     return tried.size() > triedBefore || reopenCrowdedPath(nowNanos) ? next(onBetterPath) : null;
   }
 
@@ -161,18 +161,18 @@ final class CallPaths implements FailoverCall.Paths {
                 && connection == null
                 && !attempt.isRetry()
                 && !options.getOption(MeshChannels.DIRECT_ONLY)
-            ? driver.table().settledWay(nowNanos, view, member, mayRelay)
+            ? driver.table().settledPath(nowNanos, view, member, mayRelay)
             : null;
     if (settled != null) {
-      followsWay = true;
+      followsPath = true;
       return List.of(settled);
     }
     PathRanking ranking = driver.table().ranking(nowNanos, view, member, mayRelay);
-    followsWay = ranking.ways().lead();
+    followsPath = ranking.relayPaths().lead();
     List<PeerPath> paths =
         attempt.isRetry()
             ? ranking.toRetry(this::isAvoided)
-            : ranking.ways().paths().isEmpty()
+            : ranking.relayPaths().paths().isEmpty()
                 ? driver.table().toTry(nowNanos, view, member)
                 : ranking.toTry();
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
@@ -264,7 +264,7 @@ final class CallPaths implements FailoverCall.Paths {
     if (allowed.equals(current.path())) {
       return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());
     }
-    return table.isBetter(nowNanos, allowed, current.path(), ranked, followsWay);
+    return table.isBetter(nowNanos, allowed, current.path(), ranked, followsPath);
   }
 
   @Override
@@ -272,8 +272,8 @@ final class CallPaths implements FailoverCall.Paths {
     stopWaiting();
     if (connection != null) {
       driver.onAnswered(connection, startedNanos);
-      if (lane == Lane.REQUESTS && followsWay) {
-        driver.timeWayIfDue(connection);
+      if (lane == Lane.REQUESTS && followsPath) {
+        driver.timePathIfDue(connection);
       }
     }
   }

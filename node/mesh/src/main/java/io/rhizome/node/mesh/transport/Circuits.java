@@ -10,7 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.node.base.runtime.EventLoops;
 import java.net.InetSocketAddress;
@@ -75,7 +75,7 @@ public final class Circuits {
   /**
    * Creates a relay without circuits.
    *
-   * @param invite sends a ticket to a node; returns false if there is no way to that node
+   * @param invite sends a ticket to a node; returns false if there is no path to that node
    */
   public Circuits(
       NodeId self,
@@ -100,8 +100,8 @@ public final class Circuits {
     return open(self, target, Handover.COLLECTED).parties.get(0).ticket();
   }
 
-  /** Returns the request for a circuit. The way begins after the relay that is asked. */
-  public static OpenCircuitRequest.Builder request(Way rest) {
+  /** Returns the request for a circuit. The path begins after the relay that is asked. */
+  public static OpenCircuitRequest.Builder request(RelayPath rest) {
     OpenCircuitRequest.Builder request =
         OpenCircuitRequest.newBuilder().setTarget(ByteString.copyFrom(rest.peer().bytes()));
     rest.relays().forEach(relay -> request.addOnward(ByteString.copyFrom(relay.bytes())));
@@ -111,7 +111,7 @@ public final class Circuits {
   /** The tickets of both ends of a circuit, and the action that closes it. */
   public record Reserved(RelayTicket caller, RelayTicket next, Runnable abort) {}
 
-  /** Reserves a circuit that is one part of a longer way. Nobody is invited. */
+  /** Reserves a circuit that is one part of a longer path. Nobody is invited. */
   public Reserved openPart(NodeId caller, NodeId next) throws StatusException {
     Circuit circuit = open(caller, next, Handover.BY_CALLER);
     return new Reserved(

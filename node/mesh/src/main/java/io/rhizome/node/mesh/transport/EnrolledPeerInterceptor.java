@@ -11,7 +11,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.identity.EnrolledMembers;
 
 /**
- * Accepts calls only from admitted nodes. If the caller is revoked during a call, the call is
+ * Accepts calls only from enrolled nodes. If the caller is revoked during a call, the call is
  * closed at the next outbound message.
  */
 public final class EnrolledPeerInterceptor implements ServerInterceptor {
@@ -26,18 +26,18 @@ public final class EnrolledPeerInterceptor implements ServerInterceptor {
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     NodeId caller = PeerIdentity.of(call);
     if (enrolled.isNode(caller)) {
-      return next.startCall(new StillAdmitted<>(call, caller), headers);
+      return next.startCall(new StillEnrolled<>(call, caller), headers);
     }
     call.close(refusal(caller), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
   /** Checks the caller's enrollment before each outbound message. */
-  private final class StillAdmitted<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final class StillEnrolled<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final NodeId caller;
     private boolean closed;
 
-    StillAdmitted(ServerCall<Q, R> call, NodeId caller) {
+    StillEnrolled(ServerCall<Q, R> call, NodeId caller) {
       super(call);
       this.caller = caller;
     }

@@ -7,7 +7,7 @@ import io.netty.channel.ChannelFactory;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.WayChoice;
+import io.rhizome.gossip.swim.paths.RelayPathSelector;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.mesh.link.CallTimeouts;
@@ -41,7 +41,7 @@ public final class LinkProfiles {
   private final LinkTraffic traffic;
   private volatile SitePrices prices = SitePrices.NONE;
   private volatile @Nullable Advertised advertised;
-  private volatile WayChoice ways = new WayChoice();
+  private volatile RelayPathSelector relayPaths = new RelayPathSelector();
   private volatile Tunnels tunnels = Tunnels.none();
 
   /** The thin links of one version of the membership, each as a pair of sites in both orders. */
@@ -110,8 +110,8 @@ public final class LinkProfiles {
     return tunnels;
   }
 
-  void setWays(WayChoice ways) {
-    this.ways = ways;
+  void setRelayPaths(RelayPathSelector relayPaths) {
+    this.relayPaths = relayPaths;
   }
 
   /** Returns the profile of the path to a peer. A metered link on its way makes it priced. */
@@ -119,7 +119,7 @@ public final class LinkProfiles {
     LinkProfile ends = directlyTo(peer);
     MembershipView view = membership.get();
     Member member = view.members().get(peer);
-    return !ends.isMetered() && member != null && ways.isBehindMeteredLink(view, member)
+    return !ends.isMetered() && member != null && relayPaths.isBehindMeteredLink(view, member)
         ? new LinkProfile(true, false, ends.rttNanos(), ends.rttVariationNanos())
         : ends;
   }
@@ -135,7 +135,7 @@ public final class LinkProfiles {
         : link;
   }
 
-  /** Returns the profile by the sites of both ends alone. Gossip derives the ways from it. */
+  /** Returns the profile by the sites of both ends alone. Gossip derives the paths from it. */
   public LinkProfile directlyTo(NodeId peer) {
     Member member = membership.get().members().get(peer);
     long probedNanos = member == null ? 0 : Math.max(0, member.rttNanos());

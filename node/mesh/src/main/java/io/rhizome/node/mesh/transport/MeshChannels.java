@@ -104,13 +104,13 @@ public final class MeshChannels implements AutoCloseable {
   }
 
   /**
-   * Names the members that no permitted way reaches, each with the reason. Calls still try them.
+   * Names the members that no permitted path reaches, each with the reason. Calls still try them.
    */
   public void setDeadEnds(Map<NodeId, String> reasons) {
     deadEnds = Map.copyOf(reasons);
   }
 
-  /** True if no permitted way reaches a member, or probes have failed on all its paths. */
+  /** True if no permitted path reaches a member, or probes have failed on all its paths. */
   public boolean isOutOfReach(NodeId node) {
     return deadEnds.containsKey(node) || paths().isBlocked(node);
   }

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks inbound mesh connections. Closes those of revoked nodes, and limits the number and
- * lifetime of those that are unauthenticated or not admitted. Thread-safe.
+ * lifetime of those that are unauthenticated or not enrolled. Thread-safe.
  */
 final class MeshConnections {
-  private static final int MAX_UNADMITTED = 64;
+  private static final int MAX_UNENROLLED = 64;
 
   /**
-   * The silence of a peer that is not admitted yet. Covers two lost packets behind queues of 2 s.
+   * The silence of a peer that is not enrolled yet. Covers two lost packets behind queues of 2 s.
    */
   private static final Duration SILENCE = Duration.ofSeconds(30);
 
@@ -50,7 +50,7 @@ final class MeshConnections {
   /** By remote address, or by {@link Dialled} addresses. */
   private final ConcurrentMap<Object, Connection> open = new ConcurrentHashMap<>();
 
-  private final AtomicInteger unadmitted = new AtomicInteger();
+  private final AtomicInteger unenrolled = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
   private final LongSupplier nanoClock;
   private volatile Function<RelayTicket, @Nullable CircuitEnd> circuits = ticket -> null;
@@ -66,7 +66,7 @@ final class MeshConnections {
     final @Nullable NodeId relay;
     final AtomicBoolean inHandshake = new AtomicBoolean(true);
     volatile boolean known;
-    volatile boolean wasAdmitted;
+    volatile boolean wasEnrolled;
     volatile NodeId peer = NodeId.of(new byte[NodeId.BYTES]);
 
     Connection(Channel channel, InetAddress from, @Nullable NodeId relay) {
@@ -204,7 +204,7 @@ final class MeshConnections {
     connection.peer = peer;
     CompletableFuture<Void> found = lookup.apply(peer);
     if (found.isDone()) {
-      admit(connection, peer);
+      enroll(connection, peer);
       return;
     }
     // The peer's first call follows this event by a round trip, so it waits for the lookup.
@@ -216,17 +216,17 @@ final class MeshConnections {
             (done, failure) -> {
               if (channel.isActive()) {
                 channel.pipeline().remove(held);
-                admit(connection, peer);
+                enroll(connection, peer);
               }
             },
             channel.eventLoop());
   }
 
-  private void admit(Connection connection, NodeId peer) {
+  private void enroll(Connection connection, NodeId peer) {
     connection.known = true;
     ConnectionTimeouts.install(connection.channel, () -> links.to(peer));
     if (enrolled.isNode(peer)) {
-      connection.wasAdmitted = true;
+      connection.wasEnrolled = true;
       NodeId firstHop = connection.relay == null ? peer : connection.relay;
       links
           .traffic()
@@ -235,24 +235,24 @@ final class MeshConnections {
       return;
     }
     Channel channel = connection.channel;
-    int count = unadmitted.incrementAndGet();
-    channel.closeFuture().addListener(closed -> unadmitted.decrementAndGet());
-    if (count > MAX_UNADMITTED) {
+    int count = unenrolled.incrementAndGet();
+    channel.closeFuture().addListener(closed -> unenrolled.decrementAndGet());
+    if (count > MAX_UNENROLLED) {
       var unused = channel.close();
       return;
     }
     channel.pipeline().addFirst(new ProgressLimit(SILENCE, any -> enrolled.isNode(peer)));
   }
 
-  private void closeUnlessAdmitted(Connection connection) {
+  private void closeUnlessEnrolled(Connection connection) {
     if (enrolled.isNode(connection.peer)) {
-      connection.wasAdmitted = true;
+      connection.wasEnrolled = true;
       return;
     }
     Channel channel = connection.channel;
     // gRPC delays this close for as long as the peer keeps a call open, so a running join survives.
     var unused = channel.close();
-    if (connection.wasAdmitted) {
+    if (connection.wasEnrolled) {
       var unusedTimer =
           channel
               .eventLoop()
@@ -263,10 +263,10 @@ final class MeshConnections {
     }
   }
 
-  /** Closes the connections of nodes that are no longer admitted, at the latest after 5 s. */
+  /** Closes the connections of nodes that are no longer enrolled, at the latest after 5 s. */
   void closeRevoked() {
     open.values().stream()
         .filter(connection -> connection.known)
-        .forEach(this::closeUnlessAdmitted);
+        .forEach(this::closeUnlessEnrolled);
   }
 }

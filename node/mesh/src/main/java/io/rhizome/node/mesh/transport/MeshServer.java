@@ -27,7 +27,7 @@ import java.util.function.Function;
 
 /**
  * The gRPC server of the mesh port, which requires mutual TLS. Offers joining and pairing to any
- * caller, and all other services to admitted peers.
+ * caller, and all other services to enrolled peers.
  */
 public final class MeshServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
@@ -68,7 +68,7 @@ public final class MeshServer implements AutoCloseable {
       throws IOException {
     MeshConnections connections =
         new MeshConnections(enrolled, lookup, links, loops.runtime()::nanos);
-    EnrolledPeerInterceptor admittedOnly = new EnrolledPeerInterceptor(enrolled);
+    EnrolledPeerInterceptor enrolledOnly = new EnrolledPeerInterceptor(enrolled);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .channelFactory(() -> connections.watched(loops.newServerChannel()))
@@ -93,7 +93,7 @@ public final class MeshServer implements AutoCloseable {
       builder.addService(
           service.open()
               ? service.definition()
-              : ServerInterceptors.intercept(service.definition(), admittedOnly));
+              : ServerInterceptors.intercept(service.definition(), enrolledOnly));
       countedBytes.putAll(service.countedBytes());
     }
     builder.maxInboundMessageSize(
@@ -126,7 +126,7 @@ public final class MeshServer implements AutoCloseable {
     connections.acceptThrough(relay, at, ticket, loops);
   }
 
-  /** Closes the connections of nodes that are not admitted any more. Thread-safe. */
+  /** Closes the connections of nodes that are not enrolled any more. Thread-safe. */
   public void closeRevoked() {
     connections.closeRevoked();
   }

@@ -6,7 +6,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.mesh.identity.MeshTls;
@@ -93,7 +93,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     this.loops = loops;
     this.membership = membership;
     table = new PathTable(peer -> links.forPaths(loops.runtime().nanos(), peer));
-    links.setWays(table.ways());
+    links.setRelayPaths(table.relayPaths());
     gossipAddresses = new GossipAddresses(membership, loops.runtime()::nanos);
     pool = new ConnectionPool(loops, tls, membership, maxMessageBytes, links, this);
   }
@@ -152,17 +152,17 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
     }
   }
 
-  /** The time of a request includes its run, so a call of its own measures the way. */
-  void timeWayIfDue(PeerConnection connection) {
+  /** The time of a request includes its run, so a call of its own measures the path. */
+  void timePathIfDue(PeerConnection connection) {
     long sentNanos = nanos();
-    Way way = table.startTiming(sentNanos, connection.path());
-    if (way != null) {
+    RelayPath relayPath = table.startTiming(sentNanos, connection.path());
+    if (relayPath != null) {
       PathProbe.run(
           connection,
           false,
           fault -> {
             if (fault == null) {
-              table.ways().onTimed(nanos(), view(), way, nanos() - sentNanos);
+              table.relayPaths().onTimed(nanos(), view(), relayPath, nanos() - sentNanos);
             }
           });
     }
@@ -227,7 +227,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         .call(
             path.firstHop(),
             RelayServiceGrpc.getOpenCircuitMethod(),
-            Circuits.request(new Way(path.onward(), path.peer())).build(),
+            Circuits.request(new RelayPath(path.onward(), path.peer())).build(),
             PeerCalls.within(OPEN_CIRCUIT_TIME)
                 .withOption(MeshChannels.DIRECT_ONLY, true)
                 // The call may leave a stalled connection. An unused circuit expires.

@@ -15,17 +15,17 @@ import java.util.stream.Collectors;
  *
  * @param countedBytes the size limit of each method whose messages count against the memory budget,
  *     by full name; other methods are control traffic, and exempt
- * @param open whether keys that are not admitted may call too
+ * @param open whether keys that are not enrolled may call too
  */
 public record PeerService(
     ServerServiceDefinition definition,
     BlockingCalls blocking,
     Map<String, Integer> countedBytes,
     boolean open) {
-  /** The message size limit for callers that are not admitted yet. */
+  /** The message size limit for callers that are not enrolled yet. */
   private static final int STRANGER_BYTES = 16 << 10;
 
-  /** A service for admitted peers only. */
+  /** A service for enrolled peers only. */
   public PeerService(
       ServerServiceDefinition definition,
       BlockingCalls blocking,

@@ -62,7 +62,7 @@ final class ExchangeScheduleTest {
     return calls;
   }
 
-  /** Threat model: an admitted node cannot "keep a revocation from the others". */
+  /** Threat model: an enrolled node cannot "keep a revocation from the others". */
   @Test
   void aRevocationCrossesAFleetInAFewStepsAndFourCallsAShip() {
     List<NodeId> office = add(3, i -> "office");

@@ -12,7 +12,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.ways.LinkList;
+import io.rhizome.gossip.swim.paths.LinkList;
 import io.rhizome.node.mesh.link.LinkProfile;
 import io.rhizome.node.mesh.link.PathWatch.Trust;
 import io.rhizome.node.mesh.paths.PathReport.State;
@@ -518,17 +518,17 @@ class PathTableTest {
     self = listing(self, 3);
     peer = RelayViews.via(listing(peer, 3), id(3));
     relay = number -> listing(member(number, "c"), 1, 2);
-    PeerPath way = PeerPath.through(id(2), id(3));
+    PeerPath relayPath = PeerPath.through(id(2), id(3));
     faults.put(DIRECT, PathFault.UNREACHABLE);
 
     pass(60);
-    assertThat(probed).containsExactly(DIRECT, way);
-    assertThat(table.settledWay(nowNanos, view(), peer, any -> true)).isEqualTo(paths().get(0));
-    assertThat(table.settledWay(nowNanos, view(), peer, any -> false)).isNull();
+    assertThat(probed).containsExactly(DIRECT, relayPath);
+    assertThat(table.settledPath(nowNanos, view(), peer, any -> true)).isEqualTo(paths().get(0));
+    assertThat(table.settledPath(nowNanos, view(), peer, any -> false)).isNull();
     assertThat(report().lastedNanos()).isGreaterThan(50_000 * MILLI);
 
     faults.remove(DIRECT);
-    breakPath(way);
+    breakPath(relayPath);
     assertThat(paths()).startsWith(DIRECT);
   }
 }

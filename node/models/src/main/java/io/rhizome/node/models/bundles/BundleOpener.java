@@ -88,7 +88,7 @@ final class BundleOpener {
     }
     BundleSecrets secrets = secretsOf(header);
     if (operator.isEmpty()) {
-      requireSignature(head, admittedKey(head.signer(), secrets.getSignerOrigin(), known));
+      requireSignature(head, enrolledKey(head.signer(), secrets.getSignerOrigin(), known));
     }
     return secrets.getKey().toByteArray();
   }
@@ -132,14 +132,15 @@ final class BundleOpener {
     }
   }
 
-  /** Returns the key of an operator who was admitted while this node was cut off. */
-  private PublicKey admittedKey(NodeId signer, ByteString encoded, Enrollments known)
+  /** Returns the key of an operator who was enrolled while this node was cut off. */
+  private PublicKey enrolledKey(NodeId signer, ByteString encoded, Enrollments known)
       throws BundleException {
 
     try {
       Origin origin = PolicyCodec.origin(encoded.toByteArray());
       policy.signatures().orElseThrow(() -> unknown(signer)).require(origin);
-      return keyOf(known.trust().withAdmissions(origin), signer).orElseThrow(() -> unknown(signer));
+      return keyOf(known.trust().withEnrollments(origin), signer)
+          .orElseThrow(() -> unknown(signer));
     } catch (PolicyException | IllegalArgumentException e) {
       throw unknown(signer);
     }

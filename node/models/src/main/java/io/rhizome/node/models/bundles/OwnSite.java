@@ -11,7 +11,7 @@ import java.util.Map;
 
 /** The nodes of this node's site, and what they hold. Thread-safe; does not block. */
 record OwnSite(NodeId self, PolicyEnrolledMembers enrolled, KnownMembers members) {
-  /** The site of an admission; empty if it has none. */
+  /** The site of an enrollment; empty if it has none. */
   static String of(Map<String, String> labels) {
     return labels.getOrDefault("site", "");
   }

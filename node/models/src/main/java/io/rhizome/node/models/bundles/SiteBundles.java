@@ -268,7 +268,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
         policy.adopt(bundle.policy(), bundle.epoch());
       }
     } finally {
-      // These come second, because policy may have admitted their signers.
+      // These come second, because policy may have enrolled their signers.
       int unused =
           revocations.merge(newRevocations(bundle).stream().map(PolicyCodec::encode).toList());
       wake();

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of a {@link Register}. Of two with one key, the one with the greater era holds, then the
- * one with the greater step, and then the one with the longer or else the greater value.
+ * An entry of a {@link DecisionRegister}. Of two with one key, the one with the greater era holds,
+ * then the one with the greater step, and then the one with the longer or else the greater value.
  *
  * @param era a number that grows even if the decider has missed earlier decisions, such as the
  *     highest version that was pushed; 0 if there is none

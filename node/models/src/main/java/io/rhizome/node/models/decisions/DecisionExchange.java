@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads a {@link Register}. A node compares registers with each {@linkplain ExchangePartners
- * partner} that it meets, and passes each change on to its audience. Nothing else is ever due.
+ * Spreads a {@link DecisionRegister}. A node compares registers with each {@linkplain
+ * ExchangePartners partner} that it meets, and passes each change on to its audience. Nothing else
+ * is ever due.
  *
  * <p>A leaf's traffic must not grow with the fleet. So it compares only the names that it sees in
  * its membership, and is told only of those that its own site or a core site holds.
@@ -46,7 +47,7 @@ public final class DecisionExchange {
   /** The steps that a node accepts whatever its clock says. */
   private static final long MIN_STEP_LIMIT = 1 << 20;
 
-  private final Register register;
+  private final DecisionRegister register;
   private final Rules rules;
   private final ExchangeSchedule schedule = new ExchangeSchedule();
   private final Map<NodeId, Debt> debts = new HashMap<>();
@@ -101,7 +102,7 @@ public final class DecisionExchange {
   }
 
   /** Creates the exchange. Report the register's changes to {@link #onChange}. */
-  public DecisionExchange(NodeId self, Register register, Rules rules) {
+  public DecisionExchange(NodeId self, DecisionRegister register, Rules rules) {
     this.register = register;
     this.rules = rules;
     view = new MembershipView(self, 0, new TreeMap<>());
@@ -257,7 +258,7 @@ public final class DecisionExchange {
     if (comparison != null) {
       comparison.received.addAll(theirs);
       comparison.skip += PAGE;
-      if (!answer.getMore() || comparison.skip >= Register.MAX_ENTRIES) {
+      if (!answer.getMore() || comparison.skip >= DecisionRegister.MAX_ENTRIES) {
         debt.comparison = null;
         shared(peer, comparison.names).stream()
             .filter(own -> answer.getDiffers() && !comparison.received.contains(own))

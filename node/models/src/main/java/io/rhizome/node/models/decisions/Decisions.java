@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * This node's {@link Register}, which is saved after each change. On a full disk it works from
- * memory. Thread-safe; only the constructor blocks.
+ * This node's {@link DecisionRegister}, which is saved after each change. On a full disk it works
+ * from memory. Thread-safe; only the constructor blocks.
  */
 public final class Decisions {
   private static final StateFormat<DecisionList> FORMAT =
@@ -23,7 +23,7 @@ public final class Decisions {
 
   private final StateFile<DecisionList> file;
   private final Executor writer;
-  private final Register register;
+  private final DecisionRegister register;
   private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
   private volatile Supplier<CompletableFuture<Void>> heard =
       () -> CompletableFuture.completedFuture(null);
@@ -38,12 +38,12 @@ public final class Decisions {
     file = state.file("decisions", FORMAT);
     writer = blocking;
     register =
-        new Register(
+        new DecisionRegister(
             Decision.fromMessages(file.read().map(DecisionList::getEntriesList).orElse(List.of())),
             this::onMerged);
   }
 
-  public Register register() {
+  public DecisionRegister register() {
     return register;
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * Decides which version the name of each stored model stands for. Only an operator's act moves a
  * name. Copies may delay that, but their loss or gain neither causes nor reverses a move.
  *
- * <p>A push passes three entries of the {@link Register}, and never goes back:
+ * <p>A push passes three entries of the {@link DecisionRegister}, and never goes back:
  *
  * <pre>
  * PUSH          waits until the version has more than half as many copies as the old one had
@@ -56,7 +56,7 @@ public final class NameVersions {
   /** The end of a service that goes on. It is later than any step. */
   private static final long IN_SERVICE = Long.MAX_VALUE;
 
-  private final Register register;
+  private final DecisionRegister register;
   private final Supplier<Map<String, Copies>> copies;
   private final LongSupplier nanoClock;
   private final Map<String, Answering> answering = new ConcurrentHashMap<>();
@@ -116,7 +116,7 @@ public final class NameVersions {
    * @param copies returns the copies by model; a name that only engines have has none
    */
   public NameVersions(
-      Register register, Supplier<Map<String, Copies>> copies, LongSupplier nanoClock) {
+      DecisionRegister register, Supplier<Map<String, Copies>> copies, LongSupplier nanoClock) {
     this.register = register;
     this.copies = copies;
     this.nanoClock = nanoClock;
@@ -124,7 +124,7 @@ public final class NameVersions {
 
   /** Returns a state machine that knows of no copies. */
   public static NameVersions none() {
-    return new NameVersions(new Register(List.of(), change -> {}), Map::of, () -> 0);
+    return new NameVersions(new DecisionRegister(List.of(), change -> {}), Map::of, () -> 0);
   }
 
   /** Sets the check for moves after a load or an unload, which can no longer be refused. */

@@ -3,7 +3,7 @@ package io.rhizome.node.models.download;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.models.loading.LoadTracker;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.models.store.Inventory;
 import io.rhizome.node.models.support.LoadProgress;
 import io.rhizome.node.models.support.ModelException;
@@ -33,7 +33,7 @@ public final class ModelDownloads implements AutoCloseable {
   private static final int THREADS = 8;
 
   private final Inventory inventory;
-  private final StoreRoom room;
+  private final StoreSpace room;
   private final ModelFetcher fetcher;
   private final RunningFetches running;
   private final LoadTracker tracker;
@@ -78,7 +78,7 @@ public final class ModelDownloads implements AutoCloseable {
   public ModelDownloads(
       ModelsConfig config,
       Inventory inventory,
-      StoreRoom room,
+      StoreSpace room,
       ModelFetcher fetcher,
       RunningFetches running,
       LoadTracker tracker,

@@ -31,7 +31,7 @@ public final class TransferPeers {
   }
 
   /** Sets the source of the relays between this node and a peer, for the files of a model. */
-  public void setWays(BiFunction<NodeId, String, List<NodeId>> relays) {
+  public void setRelayPaths(BiFunction<NodeId, String, List<NodeId>> relays) {
     this.relays = relays;
   }
 

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;
@@ -46,7 +46,7 @@ record BrowserLogin(Path tokenFile, String clientId, TokenEndpoint hub, Consumer
 
   /** The hub's {@code /oauth/token}. */
   interface TokenEndpoint {
-    HttpAnswer post(String form) throws IOException, InterruptedException;
+    PostResponse post(String form) throws IOException, InterruptedException;
   }
 
   /**
@@ -97,7 +97,7 @@ record BrowserLogin(Path tokenFile, String clientId, TokenEndpoint hub, Consumer
 
   private String renew(String section, Instant now) throws IOException, InterruptedException {
     String refreshToken = field(section, "refresh_token");
-    HttpAnswer answer =
+    PostResponse answer =
         hub.post(
             "grant_type=refresh_token&refresh_token=%s&client_id=%s"
                 .formatted(
@@ -121,7 +121,7 @@ record BrowserLogin(Path tokenFile, String clientId, TokenEndpoint hub, Consumer
     return token;
   }
 
-  private static IOException refusal(HttpAnswer answer, JsonNode grant) {
+  private static IOException refusal(PostResponse answer, JsonNode grant) {
     return new IOException(
         grant.path("error").asText().equals("invalid_grant")
             ? "the login has ended"

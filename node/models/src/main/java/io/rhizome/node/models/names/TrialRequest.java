@@ -21,7 +21,7 @@ public final class TrialRequest {
   }
 
   /** The comparer of this request's answer, until {@link #end}; null if there is none. */
-  public @Nullable AnswerComparer comparer() {
+  public @Nullable ResponseComparer comparer() {
     return rollout == null ? null : rollout.comparer();
   }
 

@@ -20,7 +20,7 @@ public interface VersionSteering {
   }
 
   /** The comparer of answers; null if the rollout compares none. */
-  default @Nullable AnswerComparer comparer() {
+  default @Nullable ResponseComparer comparer() {
     return null;
   }
 

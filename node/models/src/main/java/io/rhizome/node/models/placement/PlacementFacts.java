@@ -12,7 +12,7 @@ import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.transport.DutyRanks;
 import io.rhizome.node.mesh.transport.LinkProfiles;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.models.loading.StoreRoom;
+import io.rhizome.node.models.loading.StoreSpace;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.routing.Routing;
 import io.rhizome.node.policy.sites.LocalInventory;
@@ -64,7 +64,7 @@ public final class PlacementFacts implements PlacementView {
 
   /** Measures the resources of this node. Reads a few small system files. */
   NodeResources resources(long evictableBytes) {
-    StoreRoom.Room room = models.room().available();
+    StoreSpace.Room room = models.room().available();
     return new NodeResources(
         workers,
         executor.freeMemory(Device.CPU),

@@ -2,7 +2,7 @@
 package io.rhizome.node.models.rollout;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.models.names.AnswerComparer;
+import io.rhizome.node.models.names.ResponseComparer;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.scheduler.rollout.Agreement;
@@ -19,21 +19,21 @@ import org.slf4j.LoggerFactory;
  * Selects the requests that run on both versions, and sums their differences between two rounds.
  * One such request runs at a time, so a slow version cannot make them pile up. Thread-safe.
  */
-final class ComparisonMeter implements AnswerComparer {
+final class ComparisonMeter implements ResponseComparer {
   private static final Logger log = LoggerFactory.getLogger(ComparisonMeter.class);
 
   /** Bounds the extra work of a busy node. A trial needs only a few hundred comparisons. */
   static final int MAX_PER_ROUND = 20;
 
   private final RolloutPlan plan;
-  private final AnswerComparison comparison;
+  private final ResponseComparison comparison;
   private final AtomicBoolean running = new AtomicBoolean();
   private final AtomicInteger selected = new AtomicInteger();
   private final AtomicLong comparable = new AtomicLong();
   private final AtomicReference<Agreement> compared = new AtomicReference<>(Agreement.EMPTY);
   private final NodeRuntime runtime;
 
-  ComparisonMeter(RolloutPlan plan, AnswerComparison comparison, NodeRuntime runtime) {
+  ComparisonMeter(RolloutPlan plan, ResponseComparison comparison, NodeRuntime runtime) {
     this.plan = plan;
     this.comparison = comparison;
     this.runtime = runtime;

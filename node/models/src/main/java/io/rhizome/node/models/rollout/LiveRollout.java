@@ -5,7 +5,7 @@ import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.NameVersions;
-import io.rhizome.node.models.names.AnswerComparer;
+import io.rhizome.node.models.names.ResponseComparer;
 import io.rhizome.node.models.names.VersionSteering;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.policy.resources.RolloutSpec;
@@ -80,7 +80,7 @@ final class LiveRollout implements VersionSteering {
     this.predecessor = predecessor;
     spec = document.spec();
     endedByOperator = !RolloutSpec.of(spec).verdict().isEmpty();
-    AnswerComparison comparison = document.comparison();
+    ResponseComparison comparison = document.comparison();
     comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison, runtime);
     rollout = new Rollout(plan, initial, runtime.nanos(), runtime.newRandom());
     long before = names.rolledOut(id.model());
@@ -125,7 +125,7 @@ final class LiveRollout implements VersionSteering {
   }
 
   @Override
-  public @Nullable AnswerComparer comparer() {
+  public @Nullable ResponseComparer comparer() {
     return comparisons;
   }
 

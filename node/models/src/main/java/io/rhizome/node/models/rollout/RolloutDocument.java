@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param comparison null if answers are not compared
  */
 record RolloutDocument(
-    Id id, String spec, RolloutPlan plan, @Nullable AnswerComparison comparison) {
+    Id id, String spec, RolloutPlan plan, @Nullable ResponseComparison comparison) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /**
@@ -74,9 +74,9 @@ record RolloutDocument(
         spec.has("compare") ? comparison(spec.path("compare")) : null);
   }
 
-  private static AnswerComparison comparison(JsonNode compare) {
-    return new AnswerComparison(
-        AnswerComparison.By.valueOf(compare.path("by").asText("auto").toUpperCase(Locale.ROOT)),
+  private static ResponseComparison comparison(JsonNode compare) {
+    return new ResponseComparison(
+        ResponseComparison.By.valueOf(compare.path("by").asText("auto").toUpperCase(Locale.ROOT)),
         compare.path("percent").asInt(20),
         compare.path("minCosine").asDouble(0.98));
   }

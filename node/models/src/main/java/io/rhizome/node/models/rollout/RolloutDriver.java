@@ -8,7 +8,7 @@ import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
-import io.rhizome.node.mesh.gossip.RareUpdates;
+import io.rhizome.node.mesh.gossip.MeteredUpdateThrottle;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.names.ModelNames;
@@ -90,7 +90,7 @@ public final class RolloutDriver implements AutoCloseable {
       Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
       PeerCalls peers,
-      RareUpdates updates,
+      MeteredUpdateThrottle updates,
       EventSink events,
       NodeRuntime runtime) {}
 

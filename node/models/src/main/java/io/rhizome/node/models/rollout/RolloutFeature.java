@@ -10,7 +10,7 @@ import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.PublicService;
-import io.rhizome.node.mesh.gossip.RareUpdates;
+import io.rhizome.node.mesh.gossip.MeteredUpdateThrottle;
 import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.DutyRanks;
 import io.rhizome.node.mesh.transport.LinkProfiles;
@@ -67,7 +67,7 @@ public final class RolloutFeature implements Feature {
                     placement::obstacleToLoad,
                     names,
                     peers,
-                    new RareUpdates(links, runtime::nanos),
+                    new MeteredUpdateThrottle(links, runtime::nanos),
                     events,
                     runtime)));
     placement.followVersions(driver::versions);

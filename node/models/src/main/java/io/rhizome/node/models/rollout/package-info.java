@@ -9,7 +9,7 @@
  * CanaryAnalysis}; {@code ModelNames} applies the {@code VersionSplit} to requests.
  *
  * <p>A comparison of answers: {@code IngressRequest} -> {@code ShadowRun} -> {@code Serving}; then
- * {@code ComparisonMeter} -> {@code AnswerComparison} -> {@code CanaryAnalysis}.
+ * {@code ComparisonMeter} -> {@code ResponseComparison} -> {@code CanaryAnalysis}.
  */
 @NullMarked
 package io.rhizome.node.models.rollout;

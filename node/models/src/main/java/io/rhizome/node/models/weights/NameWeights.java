@@ -4,7 +4,7 @@ package io.rhizome.node.models.weights;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.decisions.Decision;
-import io.rhizome.node.models.decisions.Register;
+import io.rhizome.node.models.decisions.DecisionRegister;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,14 +37,15 @@ public final class NameWeights {
           .toList();
 
   /** A name without decisions. */
-  public static final NameWeights NONE = new NameWeights(new Register(List.of(), none -> {}), "");
+  public static final NameWeights NONE =
+      new NameWeights(new DecisionRegister(List.of(), none -> {}), "");
 
   private final SortedMap<String, KeptWeights> byKind = new TreeMap<>();
   private final @Nullable KeptWeights vectors;
   private final String header;
 
   /** Reads the decisions on a name. */
-  public NameWeights(Register register, String name) {
+  public NameWeights(DecisionRegister register, String name) {
     for (String kind : KINDS) {
       KeptWeights.of(register.get(Decision.Kind.WEIGHTS, name + "/" + kind), kind.equals(VECTORS))
           .ifPresent(kept -> byKind.put(kind, kept));

@@ -5,7 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.models.decisions.Decision;
-import io.rhizome.node.models.decisions.Register;
+import io.rhizome.node.models.decisions.DecisionRegister;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -47,7 +47,7 @@ public final class WeightsKeeper {
   private static final String PEER = "peer ";
 
   private final NodeId self;
-  private final Register register;
+  private final DecisionRegister register;
   private final Set<Held> held;
 
   /**
@@ -90,7 +90,7 @@ public final class WeightsKeeper {
   public record Facts(
       Predicate<String> isSilent, Predicate<NodeId> isRevoked, boolean heard, long nowMillis) {}
 
-  public WeightsKeeper(NodeId self, Register register, Collection<Held> saved) {
+  public WeightsKeeper(NodeId self, DecisionRegister register, Collection<Held> saved) {
     this.self = self;
     this.register = register;
     this.held = new LinkedHashSet<>(saved);

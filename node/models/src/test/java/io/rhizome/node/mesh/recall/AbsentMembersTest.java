@@ -42,7 +42,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three admitted nodes in virtual time. The third is on a ship, and holds a model. */
+/** Three enrolled nodes in virtual time. The third is on a ship, and holds a model. */
 class AbsentMembersTest {
   private static final Residency LOGBOOK =
       new Residency("logbook", 3, "ab".repeat(32), Residency.State.READY);
@@ -95,7 +95,7 @@ class AbsentMembersTest {
   }
 
   @BeforeEach
-  void admitThreeNodes() throws IOException {
+  void enrollThreeNodes() throws IOException {
     for (String site : List.of("a", "b", "ship")) {
       Identity key = Identity.loadOrCreate(dir.resolve(site + ".key"));
       nodes.add(Roster.Entry.of("node-" + site, key, new TreeMap<>(Map.of("site", site))));

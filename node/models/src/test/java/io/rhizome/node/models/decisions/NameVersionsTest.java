@@ -506,9 +506,9 @@ class NameVersionsTest {
 
   @Test
   void aStolenNodeCannotFillTheRegisterWithAspectsOfAHeldName() {
-    Register register = new Register(List.of(), change -> {});
+    DecisionRegister register = new DecisionRegister(List.of(), change -> {});
     register.decide(Decision.Kind.WEIGHTS, MODEL + "/ollama", "kept");
-    for (int i = 0; i < Register.MAX_ENTRIES; i++) {
+    for (int i = 0; i < DecisionRegister.MAX_ENTRIES; i++) {
       register.decide(Decision.Kind.VECTORS, MODEL + "/" + i, "forged");
     }
 

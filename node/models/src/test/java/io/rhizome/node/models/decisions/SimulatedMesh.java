@@ -112,7 +112,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
 
     private Map<String, Copies> copies = Map.of();
     private long starts;
-    Register register = new Register(List.of(), changed::add);
+    DecisionRegister register = new DecisionRegister(List.of(), changed::add);
     NameVersions versions = NameVersions.none();
     DecisionExchange exchange = new DecisionExchange(id, register, SimulatedMesh.this);
     final SimulatedEngines engines = new SimulatedEngines(id, register, new Random(id.prefix()));
@@ -129,7 +129,7 @@ final class SimulatedMesh implements DecisionExchange.Rules {
       up = true;
       starts++;
       changed.clear();
-      register = new Register(register.all(), changed::add);
+      register = new DecisionRegister(register.all(), changed::add);
       versions = new NameVersions(register, () -> copies, () -> nowNanos);
       exchange = new DecisionExchange(id, register, SimulatedMesh.this);
       engines.restart(register);

@@ -260,7 +260,7 @@ class ModelFetcherTest {
                     .range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2, false)));
   }
 
-  /** Threat model: an admitted node cannot "download a model that a Route keeps from its site". */
+  /** Threat model: an enrolled node cannot "download a model that a Route keeps from its site". */
   @Test
   void givesNoPartOfAModelToANodeThatPolicyKeepsItFrom() throws Exception {
     membership.holder(1, second).holder(2);

@@ -43,7 +43,7 @@ final class RolloutDocumentTest {
   void comparesAnswersOnlyIfAsked() throws Exception {
     assertThat(parse("from: 1, to: 2").comparison()).isNull();
     assertThat(parse("from: 1, to: 2, compare: {}").comparison())
-        .isEqualTo(new AnswerComparison(AnswerComparison.By.AUTO, 20, 0.98));
+        .isEqualTo(new ResponseComparison(ResponseComparison.By.AUTO, 20, 0.98));
   }
 
   @ParameterizedTest

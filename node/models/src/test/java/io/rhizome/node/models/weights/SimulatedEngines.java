@@ -4,7 +4,7 @@ package io.rhizome.node.models.weights;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
-import io.rhizome.node.models.decisions.Register;
+import io.rhizome.node.models.decisions.DecisionRegister;
 import io.rhizome.store.vectors.VectorFingerprint;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class SimulatedEngines {
   /** The last advertisement of each peer. It outlasts a restart, as sightings do. */
   private final Map<NodeId, ModelOrigin> peers = new TreeMap<>();
 
-  private Register register;
+  private DecisionRegister register;
   private WeightsKeeper keeper;
   private long ticks;
 
@@ -49,7 +49,7 @@ public final class SimulatedEngines {
     boolean up = true;
   }
 
-  public SimulatedEngines(NodeId self, Register register, Random random) {
+  public SimulatedEngines(NodeId self, DecisionRegister register, Random random) {
     this.self = self;
     this.register = register;
     this.clockOffsetMillis = random.nextInt(1_000_000);
@@ -64,7 +64,7 @@ public final class SimulatedEngines {
   }
 
   /** Starts the node again with the register and the memory that it had saved. */
-  public void restart(Register saved) {
+  public void restart(DecisionRegister saved) {
     register = saved;
     keeper = new WeightsKeeper(self, saved, keeper.held());
     engines.forEach(engine -> engine.listed = null);

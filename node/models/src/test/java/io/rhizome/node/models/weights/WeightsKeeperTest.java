@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.members.ModelOrigin;
 import io.rhizome.node.mesh.members.Weights;
-import io.rhizome.node.models.decisions.Register;
+import io.rhizome.node.models.decisions.DecisionRegister;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class WeightsKeeperTest {
 
   @Test
   void aNameThatRelease06SharedGoesToTheWeightsThatMadeItsEmbeddings() {
-    Register register = new Register(List.of(), change -> {});
+    DecisionRegister register = new DecisionRegister(List.of(), change -> {});
     ModelOrigin older = new ModelOrigin(OLD, 100, "");
     ModelOrigin newer = new ModelOrigin(NEW, 200, "");
 
@@ -30,7 +30,8 @@ class WeightsKeeperTest {
     assertThat(new NameWeights(register, "m").inPlaceOf(OLD)).as("most holders").contains(NEW);
   }
 
-  private static void review(Register register, ModelOrigin own, Map<NodeId, ModelOrigin> peers) {
+  private static void review(
+      DecisionRegister register, ModelOrigin own, Map<NodeId, ModelOrigin> peers) {
     new WeightsKeeper(id(0), register, List.of())
         .review(
             "m",

@@ -2,7 +2,7 @@
 package io.rhizome.node.observability.alerts;
 
 import io.rhizome.mesh.v1.AlertNotice;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.QueueLosses;
@@ -40,7 +40,7 @@ final class AlertOutbox {
   /** The way to a receiver. */
   interface Sender {
     /** Sends one message, which for a webhook has one notice. Blocks. */
-    HttpAnswer send(AlertReceiver receiver, List<AlertNotice> notices)
+    PostResponse send(AlertReceiver receiver, List<AlertNotice> notices)
         throws IOException, InterruptedException;
   }
 

@@ -7,7 +7,7 @@ import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
 import io.rhizome.mesh.v1.TrackedAlert;
 import io.rhizome.node.base.events.EventSink;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
@@ -163,7 +163,7 @@ final class AlertRounds {
   }
 
   /** Notes what a pipeline of this node has seen, for the next round. */
-  void onSighting(Sighting seen) {
+  void onSighting(PipelineSighting seen) {
     for (AlertRule rule : ports.policy().get().rules()) {
       rule.check(seen)
           .filter(event -> events.size() < MAX_EVENTS)

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.ListAlertsRequest;
 import io.rhizome.v1.ListAlertsResponse;
@@ -40,12 +40,12 @@ public final class AlertService extends AlertServiceGrpc.AlertServiceImplBase {
 
   @Override
   public void listAlerts(ListAlertsRequest request, StreamObserver<ListAlertsResponse> observer) {
-    UnaryReplies.send(list.get(), observer);
+    UnaryResponses.send(list.get(), observer);
   }
 
   @Override
   public void testReceiver(
       TestReceiverRequest request, StreamObserver<TestReceiverResponse> observer) {
-    UnaryReplies.send(test.apply(request.getReceiver()), observer);
+    UnaryResponses.send(test.apply(request.getReceiver()), observer);
   }
 }

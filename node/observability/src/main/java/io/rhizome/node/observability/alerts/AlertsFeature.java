@@ -9,7 +9,7 @@ import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
 import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
 import io.rhizome.node.base.events.EventSink;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
@@ -117,7 +117,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */
-  public void onSighting(Sighting seen) {
+  public void onSighting(PipelineSighting seen) {
     rounds.onSighting(seen);
   }
 

@@ -6,9 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Iterables;
 import io.rhizome.mesh.v1.AlertNotice;
-import io.rhizome.node.base.outbound.HttpAnswer;
 import io.rhizome.node.base.outbound.HttpTarget;
 import io.rhizome.node.base.outbound.OutboundHttp;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.observability.alerts.rules.AlertReceiver;
 import java.io.IOException;
@@ -45,7 +45,7 @@ final class ReceiverClient implements AlertOutbox.Sender {
   }
 
   @Override
-  public HttpAnswer send(AlertReceiver receiver, List<AlertNotice> notices)
+  public PostResponse send(AlertReceiver receiver, List<AlertNotice> notices)
       throws IOException, InterruptedException {
     HttpTarget target = target(receiver);
     if (receiver.alertmanager()) {
@@ -53,13 +53,14 @@ final class ReceiverClient implements AlertOutbox.Sender {
     }
     AlertNotice notice = Objects.requireNonNull(Iterables.getOnlyElement(notices));
     if (!target.url().equals(chatUrls.get(receiver.name()))) {
-      HttpAnswer answer = post(target, AlertMessages.forWebhook(receiver.name(), nodeName, notice));
+      PostResponse answer =
+          post(target, AlertMessages.forWebhook(receiver.name(), nodeName, notice));
       if (answer.status() != 400
           || !UNKNOWN_FIELD.matcher(new String(answer.body(), UTF_8)).find()) {
         return answer;
       }
     }
-    HttpAnswer answer = post(target, AlertMessages.forChat(notice));
+    PostResponse answer = post(target, AlertMessages.forChat(notice));
     if (answer.status() == 400) {
       chatUrls.remove(receiver.name());
     } else {
@@ -68,7 +69,7 @@ final class ReceiverClient implements AlertOutbox.Sender {
     return answer;
   }
 
-  private HttpAnswer post(HttpTarget target, JsonNode body)
+  private PostResponse post(HttpTarget target, JsonNode body)
       throws IOException, InterruptedException {
     return http.post(target, "application/json", body.toString().getBytes(UTF_8), POST_LIMIT);
   }

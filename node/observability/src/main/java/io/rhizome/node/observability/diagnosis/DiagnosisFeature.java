@@ -7,7 +7,7 @@ import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.mesh.cluster.CloneWatch;
+import io.rhizome.node.mesh.cluster.DuplicateKeyDetector;
 import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.AdminRoutes;
@@ -148,7 +148,7 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
-    problems.addAll(CloneWatch.problems(membership.get()));
+    problems.addAll(DuplicateKeyDetector.problems(membership.get()));
     problems.addAll(OutdatedNodes.problems(membership.outdated()));
     problems.addAll(OutdatedNodes.problems(membership.leftBehind()));
     problems.addAll(limits.problems(policy.image()));

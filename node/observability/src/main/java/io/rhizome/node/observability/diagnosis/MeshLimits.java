@@ -9,7 +9,7 @@ import io.rhizome.node.policy.Origins;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
-import io.rhizome.node.policy.RevocationRoom;
+import io.rhizome.node.policy.RevocationQuota;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -53,7 +53,7 @@ final class MeshLimits {
           policy.resources().values().stream()
               .mapToLong(resource -> resource.body().getBytes(StandardCharsets.UTF_8).length)
               .sum();
-      RevocationRoom room = RevocationRoom.in(policy.resources(), List.of());
+      RevocationQuota room = RevocationQuota.in(policy.resources(), List.of());
       problems =
           Stream.of(
                   NODES.check("nodes", policy.list(EnrollmentKind.NODE.text()).size()),

@@ -7,7 +7,7 @@ import io.rhizome.node.mesh.feature.AdminRoutes;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.feature.RequestFields;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ProblemServiceGrpc;
@@ -47,7 +47,7 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
   @Override
   public void listProblems(
       ListProblemsRequest request, StreamObserver<ListProblemsResponse> observer) {
-    UnaryReplies.send(
+    UnaryResponses.send(
         list.apply(request.getSite()).thenApply(all -> ProblemPage.of(all, request)), observer);
   }
 }

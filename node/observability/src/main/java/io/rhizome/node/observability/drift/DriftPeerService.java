@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.mesh.v1.DatedReferenceChange;
 import io.rhizome.mesh.v1.DetectorStates;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.v1.DriftAnswer;
 import io.rhizome.v1.DriftQuery;
@@ -26,11 +26,11 @@ final class DriftPeerService extends DriftPeerServiceGrpc.DriftPeerServiceImplBa
 
   @Override
   public void setSiteReference(DatedReferenceChange command, StreamObserver<DriftAnswer> observer) {
-    UnaryReplies.send(keeper.changeFor(CallingPeer.KEY.get(), command), observer);
+    UnaryResponses.send(keeper.changeFor(CallingPeer.KEY.get(), command), observer);
   }
 
   @Override
   public void copyDetectors(DetectorStates stamps, StreamObserver<DetectorStates> observer) {
-    UnaryReplies.send(keeper.copyFor(CallingPeer.KEY.get(), stamps), observer);
+    UnaryResponses.send(keeper.copyFor(CallingPeer.KEY.get(), stamps), observer);
   }
 }

@@ -11,7 +11,7 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.observability.reports.ReportOwners;
@@ -86,7 +86,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
       return;
     }
     DriftQuery query = asked.toBuilder().setModel(ingress.ownName(asked.getModel())).build();
-    UnaryReplies.send(
+    UnaryResponses.send(
         askSites(
             query.hasSite() ? query.getSite() : null,
             owners -> firstAnswer(owners, owner -> list(owner, query))),
@@ -122,7 +122,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
             .setChange(change.toBuilder().setModel(ingress.ownName(change.getModel())))
             .setTimeMillis(runtime.wallMillis())
             .build();
-    UnaryReplies.send(
+    UnaryResponses.send(
         askSites(
             change.hasSite() ? change.getSite() : null,
             owners -> {

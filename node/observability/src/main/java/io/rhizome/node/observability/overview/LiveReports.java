@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.observability.overview.RecentAnswers.Answer;
+import io.rhizome.node.observability.overview.RecentResponses.Answer;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
 import io.rhizome.node.protocol.reports.ReportSum;
@@ -52,8 +52,8 @@ final class LiveReports {
   private final String ownSite;
   private final Supplier<ReportOwners> owners;
   private final Source source;
-  private final RecentAnswers<ReportingNode, LiveReport> nodes;
-  private final RecentAnswers<String, LiveReport> sites;
+  private final RecentResponses<ReportingNode, LiveReport> nodes;
+  private final RecentResponses<String, LiveReport> sites;
 
   /** Makes the calls, which do not block or throw, and end in time. */
   interface Source {
@@ -67,8 +67,8 @@ final class LiveReports {
     this.ownSite = ownSite;
     this.owners = owners;
     this.source = source;
-    this.nodes = new RecentAnswers<>(runtime::nanos);
-    this.sites = new RecentAnswers<>(runtime::nanos);
+    this.nodes = new RecentResponses<>(runtime::nanos);
+    this.sites = new RecentResponses<>(runtime::nanos);
   }
 
   /**

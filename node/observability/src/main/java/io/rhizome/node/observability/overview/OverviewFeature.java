@@ -41,7 +41,7 @@ public final class OverviewFeature implements Feature {
   private final Path directory;
   private final ReportingNode self;
   private final ActivityMeter meter;
-  private final OwnMinutes own;
+  private final MinuteReporter own;
   private final RollupDriver driver;
   private final RollupPeerService peerService;
   private final MeshReports reports;
@@ -49,8 +49,8 @@ public final class OverviewFeature implements Feature {
   private Supplier<CompletableFuture<String>> meshMetrics;
 
   public OverviewFeature(
-      OwnerView view,
-      OwnMinutes own,
+      ReportOwnerView view,
+      MinuteReporter own,
       ActivityMeter meter,
       PendingEvents events,
       SiteAccounts accounts,

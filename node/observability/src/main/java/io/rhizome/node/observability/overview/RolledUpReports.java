@@ -21,7 +21,8 @@ import java.util.function.Function;
  *
  * @param blocking merges the answers, which may be large
  */
-record RolledUpReports(OwnerView view, ReportHolders holders, OwnMinutes own, Executor blocking)
+record RolledUpReports(
+    ReportOwnerView view, ReportHolders holders, MinuteReporter own, Executor blocking)
     implements MeshReports {
   @Override
   public CompletableFuture<ReportAnswer> read(ReportQuery query) {

@@ -15,7 +15,7 @@ import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.history.History;
-import io.rhizome.node.observability.reports.query.HistoryAnswers;
+import io.rhizome.node.observability.reports.query.HistoryQueries;
 import io.rhizome.node.observability.reports.rollup.MemberEvents;
 import io.rhizome.node.observability.reports.rollup.Rollups;
 import io.rhizome.v1.EventAnswer;
@@ -48,8 +48,8 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
 
   private final RoundDriver thread;
   private final HistoryDirectory disk;
-  private final OwnerView view;
-  private final OwnMinutes own;
+  private final ReportOwnerView view;
+  private final MinuteReporter own;
   private final PendingEvents events;
   private final PeerCalls peers;
   private final NodeId self;
@@ -66,8 +66,8 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
 
   RollupDriver(
       Path directory,
-      OwnerView view,
-      OwnMinutes own,
+      ReportOwnerView view,
+      MinuteReporter own,
       PendingEvents events,
       PeerCalls peers,
       NodeRuntime runtime) {
@@ -267,8 +267,8 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
         });
   }
 
-  private HistoryAnswers answers() {
-    return new HistoryAnswers(opened().history(), view.get(), opened().rollups()::firstMinute);
+  private HistoryQueries answers() {
+    return new HistoryQueries(opened().history(), view.get(), opened().rollups()::firstMinute);
   }
 
   /** Stores the open minute, which the site's owners collect when the node is back. Blocks. */

@@ -9,9 +9,9 @@
  * <p>The console's data: {@code AdminEndpoints} -> {@code AdminService} -> {@code MeshOverview} ->
  * {@code LiveReports}.
  *
- * <p>A report: {@code OpenMinute} -> {@code OwnMinutes} -> {@code RollupDriver} -> {@code Rollups}
- * -> the owners' {@code History}; a query goes {@code ReportService} -> {@code ReportReader} ->
- * {@code HistoryAnswers}.
+ * <p>A report: {@code OpenMinute} -> {@code MinuteReporter} -> {@code RollupDriver} -> {@code
+ * Rollups} -> the owners' {@code History}; a query goes {@code ReportService} -> {@code
+ * ReportReader} -> {@code HistoryQueries}.
  */
 @NullMarked
 package io.rhizome.node.observability.overview;

@@ -70,8 +70,8 @@ public final class ReportOwners {
   private final List<ReportingNode> wellConnected;
 
   /** Creates the owners of one view of a mesh without priced sites or limited nodes. */
-  public ReportOwners(Collection<ReportingNode> admitted, BiPredicate<String, String> metered) {
-    this(admitted, metered, Fleet.NONE);
+  public ReportOwners(Collection<ReportingNode> enrolled, BiPredicate<String, String> metered) {
+    this(enrolled, metered, Fleet.NONE);
   }
 
   /**
@@ -80,15 +80,15 @@ public final class ReportOwners {
    * @param metered tests whether the link between two sites is priced, capped or thin
    */
   public ReportOwners(
-      Collection<ReportingNode> admitted, BiPredicate<String, String> metered, Fleet fleet) {
+      Collection<ReportingNode> enrolled, BiPredicate<String, String> metered, Fleet fleet) {
     this.metered = metered;
     this.fleet = fleet;
     wellConnected =
-        admitted.stream()
+        enrolled.stream()
             .filter(
                 node -> node.present() && !node.dialsOutOnly() && !fleet.priced().test(node.site()))
             .toList();
-    for (ReportingNode node : admitted) {
+    for (ReportingNode node : enrolled) {
       nodes.put(node.id(), node);
       names.add(node.name());
       sites.computeIfAbsent(node.site(), site -> new ArrayList<>()).add(node);
@@ -104,12 +104,12 @@ public final class ReportOwners {
     return Optional.ofNullable(nodes.get(id));
   }
 
-  /** All sites with an admitted node, in alphabetical order. */
+  /** All sites with an enrolled node, in alphabetical order. */
   public Set<String> sites() {
     return Collections.unmodifiableSet(sites.keySet());
   }
 
-  /** All regions with an admitted node, in alphabetical order. */
+  /** All regions with an enrolled node, in alphabetical order. */
   public Set<String> regions() {
     return Collections.unmodifiableSet(regions.keySet());
   }
@@ -122,7 +122,7 @@ public final class ReportOwners {
     return Collections.unmodifiableList(regions.getOrDefault(region, List.of()));
   }
 
-  /** The admitted nodes of a site, present or not. */
+  /** The enrolled nodes of a site, present or not. */
   public List<ReportingNode> nodesAt(String site) {
     return Collections.unmodifiableList(sites.getOrDefault(site, List.of()));
   }

@@ -4,7 +4,7 @@ package io.rhizome.node.observability.reports;
 import io.rhizome.gossip.NodeId;
 
 /**
- * An admitted node, as far as reports are concerned.
+ * An enrolled node, as far as reports are concerned.
  *
  * @param site empty for a node without a site; all such nodes form one site
  * @param region empty for a site without a region; all such sites form one region

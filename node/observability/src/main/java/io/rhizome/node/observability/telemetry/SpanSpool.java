@@ -6,7 +6,7 @@ import io.opentelemetry.exporter.internal.otlp.traces.TraceRequestMarshaler;
 import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.queue.DiskQueue;
@@ -55,7 +55,7 @@ final class SpanSpool implements SpanExporter {
   /** The collector. */
   interface Destination {
     /** Posts an OTLP request. Blocks. */
-    HttpAnswer post(byte[] request) throws IOException, InterruptedException;
+    PostResponse post(byte[] request) throws IOException, InterruptedException;
   }
 
   private final DiskQueue queue;
@@ -145,7 +145,7 @@ final class SpanSpool implements SpanExporter {
       // Only an accepted post keeps the size.
       recordsInPost = 1;
       long startNanos = runtime.nanos();
-      HttpAnswer answer = collector.post(request.toByteArray());
+      PostResponse answer = collector.post(request.toByteArray());
       if (!answer.accepted()) {
         return Receipt.of(answer);
       }

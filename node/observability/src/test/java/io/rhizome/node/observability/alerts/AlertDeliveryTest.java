@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.queue.DiskQueue;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertDeliveryTest {
   private final List<List<String>> messages = new ArrayList<>();
   private final AlertOutbox outbox;
-  private HttpAnswer answer = HttpAnswer.of(200);
+  private PostResponse answer = PostResponse.of(200);
   private long nowMillis;
 
   AlertDeliveryTest(@TempDir Path directory) throws IOException {
@@ -41,11 +41,11 @@ class AlertDeliveryTest {
             () -> nowMillis);
   }
 
-  private HttpAnswer receive(List<AlertNotice> notices) {
+  private PostResponse receive(List<AlertNotice> notices) {
     List<String> subjects =
         notices.stream().map(notice -> notice.getAlert().getProblem().getSubject()).toList();
     if (subjects.contains("bad")) {
-      return HttpAnswer.of(400);
+      return PostResponse.of(400);
     }
     if (answer.accepted()) {
       messages.add(subjects);
@@ -82,11 +82,11 @@ class AlertDeliveryTest {
 
   @Test
   void aReceiverThatRefusesEverythingLosesNothingOnceItIsChanged() {
-    answer = HttpAnswer.of(400);
+    answer = PostResponse.of(400);
     send("a", "b", "c");
     assertThat(outbox.failure()).contains("HTTP status 400");
 
-    answer = HttpAnswer.of(200);
+    answer = PostResponse.of(200);
     outbox.deliver(receiver(false));
     assertThat(messages).containsExactly(List.of("a"), List.of("b"), List.of("c"));
     assertThat(outbox.lost()).isZero();
@@ -103,9 +103,9 @@ class AlertDeliveryTest {
 
   @Test
   void waitsAsLongAsRetryAfterSays() {
-    answer = new HttpAnswer(429, Duration.ofSeconds(40), new byte[0]);
+    answer = new PostResponse(429, Duration.ofSeconds(40), new byte[0]);
     send("a");
-    answer = HttpAnswer.of(200);
+    answer = PostResponse.of(200);
     nowMillis = 39_000;
     send("b");
     assertThat(messages).isEmpty();

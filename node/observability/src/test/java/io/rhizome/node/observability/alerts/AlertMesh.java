@@ -7,8 +7,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
-import io.rhizome.node.base.events.Sighting;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.events.PipelineSighting;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.observability.alerts.rules.AlertPolicy;
@@ -139,7 +139,7 @@ final class AlertMesh {
     policy = AlertPolicy.of(new PolicySnapshot(1, resources));
   }
 
-  void see(String name, Sighting seen) {
+  void see(String name, PipelineSighting seen) {
     Objects.requireNonNull(nodes.get(name)).onSighting(seen);
   }
 
@@ -272,7 +272,7 @@ final class AlertMesh {
         : CompletableFuture.failedFuture(new IOException("no path"));
   }
 
-  private HttpAnswer receive(String from, AlertReceiver receiver, List<AlertNotice> notices)
+  private PostResponse receive(String from, AlertReceiver receiver, List<AlertNotice> notices)
       throws IOException {
     if (!reaches.test(from, receiver.name())) {
       throw new IOException("cannot connect");
@@ -292,7 +292,7 @@ final class AlertMesh {
       crashesSender = false;
       throw new Crash();
     }
-    return HttpAnswer.of(200);
+    return PostResponse.of(200);
   }
 
   private final class Reports implements MeshReports {

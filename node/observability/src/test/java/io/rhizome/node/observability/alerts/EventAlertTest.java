@@ -4,7 +4,7 @@ package io.rhizome.node.observability.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,37 +24,37 @@ class EventAlertTest {
     mesh.run(4);
   }
 
-  private void see(String node, Sighting.Type type, String zone, String label) {
-    mesh.see(node, new Sighting("door", node.substring(0, 1), type, zone, "", label));
+  private void see(String node, PipelineSighting.Type type, String zone, String label) {
+    mesh.see(node, new PipelineSighting("door", node.substring(0, 1), type, zone, "", label));
     mesh.run(2);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a1", "a2", "b1", "b2"})
   void anyNodeSendsAtOnceAndEventsInARowAreOneAlert(String node) {
-    see(node, Sighting.Type.ENTERED, "porch", "person");
+    see(node, PipelineSighting.Type.ENTERED, "porch", "person");
     assertThat(mesh.told).containsExactly(FIRING);
-    see(node, Sighting.Type.ENTERED, "porch", "person");
+    see(node, PipelineSighting.Type.ENTERED, "porch", "person");
     mesh.run(20);
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
-    see(node, Sighting.Type.ENTERED, "porch", "person");
+    see(node, PipelineSighting.Type.ENTERED, "porch", "person");
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED, FIRING);
   }
 
   @Test
   void otherEventsAndSilencedOnesAreNotSent() {
-    see("b1", Sighting.Type.ENTERED, "porch", "cat");
-    see("b1", Sighting.Type.ENTERED, "street", "person");
-    see("b1", Sighting.Type.LEFT, "porch", "person");
+    see("b1", PipelineSighting.Type.ENTERED, "porch", "cat");
+    see("b1", PipelineSighting.Type.ENTERED, "street", "person");
+    see("b1", PipelineSighting.Type.LEFT, "porch", "person");
     mesh.apply("Silence", "day", "{alert: visitor, until: '2031-01-01T00:00:00Z', reason: open}");
-    see("b1", Sighting.Type.ENTERED, "porch", "person");
+    see("b1", PipelineSighting.Type.ENTERED, "porch", "person");
     mesh.run(20);
     assertThat(mesh.told).isEmpty();
   }
 
   @Test
   void anotherNodeResolvesTheAlertOfOneThatIsGone() {
-    see("b1", Sighting.Type.ENTERED, "porch", "person");
+    see("b1", PipelineSighting.Type.ENTERED, "porch", "person");
     mesh.retire("b1");
     mesh.run(240);
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED);

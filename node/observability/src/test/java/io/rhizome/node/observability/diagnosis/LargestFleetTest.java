@@ -23,7 +23,7 @@ import io.rhizome.node.policy.certificates.CertifiedHosts;
 import io.rhizome.node.policy.certificates.NodeCertificate;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.EntryBody;
-import io.rhizome.node.policy.origins.AdmissionExchange;
+import io.rhizome.node.policy.origins.EnrollmentExchange;
 import io.rhizome.node.policy.origins.SignedFleet;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class LargestFleetTest {
     SignedFleet fleet = new SignedFleet(dir);
     machine = new PolicyMachine(fleet.mesh.store.image());
     Proof operator = fleet.mesh.byOperator(put("Site", "any", SITE)).proof();
-    admitNodes(fleet, operator);
+    enrollNodes(fleet, operator);
     recordHosts(operator);
     certify(operator, 0, 80);
     for (int site = 0; site < SITES; site++) {
@@ -77,7 +77,7 @@ final class LargestFleetTest {
     assertThat(problems()).containsExactly("policy-resources", "policy-bytes");
     assertThat(PolicyCodec.encode(full).length).isLessThan(PolicyLimits.MAX_IMAGE_BYTES / 2);
     // A node that joins, or looks for the voters, takes a message of this limit.
-    assertThat(AdmissionExchange.encode(full).length)
+    assertThat(EnrollmentExchange.encode(full).length)
         .isLessThan(PolicyLimits.MAX_ORIGINS_BYTES / 2);
 
     for (ResourceKey token : full.snapshot().list(EnrollmentKind.TOKEN.text()).keySet()) {
@@ -90,12 +90,12 @@ final class LargestFleetTest {
     assertThat(problems()).isEmpty();
   }
 
-  private void admitNodes(SignedFleet fleet, Proof operator) {
+  private void enrollNodes(SignedFleet fleet, Proof operator) {
     Origin join =
         Objects.requireNonNull(
             fleet.mesh.store.image().origins().get(SignedFleet.keyOf(fleet.ship(5))));
     String token = Objects.requireNonNull(join.proposal().changes().get(1).body());
-    String admission =
+    String enrollment =
         EntryBody.of(
             Roster.Entry.of(
                     "ship-1000-a",
@@ -111,7 +111,7 @@ final class LargestFleetTest {
         byte[] id = new byte[NodeId.BYTES];
         random.nextBytes(id);
         nodes.add(NodeId.of(id));
-        String body = admission.replace("ship-1000", "ship-" + (1_000 + site));
+        String body = enrollment.replace("ship-1000", "ship-" + (1_000 + site));
         commit(
             join.proposal().proof(),
             grant,

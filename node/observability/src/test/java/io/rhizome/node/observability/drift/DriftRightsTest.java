@@ -23,7 +23,7 @@ class DriftRightsTest {
   @TempDir Path dir;
   private final List<Roster.Entry> entries = new ArrayList<>();
 
-  private NodeId admit(String site, List<String> tenants, List<String> models) throws IOException {
+  private NodeId enroll(String site, List<String> tenants, List<String> models) throws IOException {
     String name = "n" + entries.size();
     Identity key = Identity.loadOrCreate(dir.resolve(name));
     entries.add(
@@ -34,11 +34,11 @@ class DriftRightsTest {
 
   @Test
   void aLimitedPeerReadsWithinItsRightsAndReplacesOnlyAtItsSite() throws IOException {
-    NodeId self = admit("rome", List.of("a", "b"), List.of());
-    NodeId office = admit("hq", List.of(), List.of());
-    NodeId ship = admit("ship", List.of(), List.of("m"));
-    NodeId neighbour = admit("rome", List.of("a", "b"), List.of("m"));
-    NodeId oneTenant = admit("rome", List.of("a"), List.of());
+    NodeId self = enroll("rome", List.of("a", "b"), List.of());
+    NodeId office = enroll("hq", List.of(), List.of());
+    NodeId ship = enroll("ship", List.of(), List.of("m"));
+    NodeId neighbour = enroll("rome", List.of("a", "b"), List.of("m"));
+    NodeId oneTenant = enroll("rome", List.of("a"), List.of());
     List<NodeId> peers = List.of(office, ship, neighbour, oneTenant);
     DriftRights rights =
         new DriftRights(self, EnrollmentFixtures.of(new Roster(entries, List.of())));

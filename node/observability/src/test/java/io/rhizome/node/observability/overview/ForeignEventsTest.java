@@ -22,7 +22,7 @@ class ForeignEventsTest {
   private static final long NOW = HOUR * Minutes.PER_HOUR * Minutes.MILLIS;
 
   /**
-   * Threat model: an admitted node cannot "add events or live reports to its feeds in another
+   * Threat model: an enrolled node cannot "add events or live reports to its feeds in another
    * site's name".
    */
   @Test

@@ -91,7 +91,7 @@ class LiveReportsTest implements LiveReports.Source {
   }
 
   /**
-   * Threat model: an admitted node cannot "add events or live reports to its feeds in another
+   * Threat model: an enrolled node cannot "add events or live reports to its feeds in another
    * site's name".
    */
   @Test
@@ -157,9 +157,9 @@ class LiveReportsTest implements LiveReports.Source {
 
   @Test
   void asksALargeSiteInBoundedRounds() {
-    add("here", RecentAnswers.MAX_CALLS_IN_FLIGHT + 10);
+    add("here", RecentResponses.MAX_CALLS_IN_FLIGHT + 10);
     refreshAfter(0, false);
-    assertThat(calls).hasSize(RecentAnswers.MAX_CALLS_IN_FLIGHT);
+    assertThat(calls).hasSize(RecentResponses.MAX_CALLS_IN_FLIGHT);
     answerAll();
 
     refreshAfter(LiveReports.INTERVAL_NANOS, false);

@@ -8,7 +8,7 @@ import io.rhizome.mesh.v1.HistoryQuery;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.history.History;
-import io.rhizome.node.observability.reports.query.HistoryAnswers;
+import io.rhizome.node.observability.reports.query.HistoryQueries;
 import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EndedProblem;
@@ -82,8 +82,8 @@ class ReportBoundsTest {
   void aHolderRefusesAPeersQueryBeyondTheBoundsOfAnAnswer(@TempDir Path directory)
       throws IOException {
     try (HistoryDirectory disk = new HistoryDirectory(directory)) {
-      HistoryAnswers answers =
-          new HistoryAnswers(
+      HistoryQueries answers =
+          new HistoryQueries(
               History.open(disk, History.MAX_BYTES),
               new ReportOwners(List.of(), (site, other) -> false),
               site -> OptionalLong.empty());

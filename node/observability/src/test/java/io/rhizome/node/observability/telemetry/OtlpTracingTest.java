@@ -16,8 +16,8 @@ import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
-import io.rhizome.node.base.outbound.HttpAnswer;
 import io.rhizome.node.base.outbound.OutboundHttp;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.serving.dispatch.TraceContext;
@@ -74,7 +74,7 @@ class OtlpTracingTest {
     return new OtlpTracing(
         SimpleSpanProcessor.create(spans),
         new SpanCounts(),
-        new SpanSpool(queue(), request -> HttpAnswer.of(200), NodeRuntime.system()),
+        new SpanSpool(queue(), request -> PostResponse.of(200), NodeRuntime.system()),
         "id",
         name);
   }

@@ -9,7 +9,7 @@ import io.opentelemetry.sdk.testing.trace.TestSpanData;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.data.StatusData;
 import io.rhizome.node.Patience;
-import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.PostResponse;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.runtime.TestRuntimes;
@@ -46,14 +46,14 @@ class SpanSpoolTest {
     return spool;
   }
 
-  private HttpAnswer collect(byte[] request) {
+  private PostResponse collect(byte[] request) {
     int answer = new String(request, ISO_8859_1).contains("span--1;") ? 400 : status;
     if (answer == 200) {
       NAME.matcher(new String(request, ISO_8859_1))
           .results()
           .forEach(name -> received.add(Integer.parseInt(name.group(1))));
     }
-    return new HttpAnswer(answer, Duration.ZERO, HexFormat.of().parseHex(responseHex));
+    return new PostResponse(answer, Duration.ZERO, HexFormat.of().parseHex(responseHex));
   }
 
   private static List<SpanData> spans(int from, int to) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.objects;
 
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.store.Digest;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -17,7 +17,7 @@ import java.util.Map;
  * @param counts the objects that are now in the zone by label, or the line's crossings by direction
  */
 record ObjectEvent(
-    Sighting.Type type,
+    PipelineSighting.Type type,
     Track track,
     int serial,
     String place,

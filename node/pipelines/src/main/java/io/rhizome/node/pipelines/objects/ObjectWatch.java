@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.mesh.v1.SceneNotes;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.executor.image.YuvImage;
 import io.rhizome.node.pipelines.sources.Frame;
 import io.rhizome.node.pipelines.steps.Finding;
@@ -42,7 +42,7 @@ public final class ObjectWatch {
    * @param snapshot null if no sink wants one, or only an earlier owner saw the object
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  public record Event(ObjectNode fields, Sighting sighting, byte @Nullable [] snapshot) {}
+  public record Event(ObjectNode fields, PipelineSighting sighting, byte @Nullable [] snapshot) {}
 
   /** Watches a pipeline that has objects, from the notes of an earlier run, which may be empty. */
   public ObjectWatch(PipelineSpec pipeline, SceneNotes notes) {
@@ -124,7 +124,7 @@ public final class ObjectWatch {
     Track track = event.track();
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     json.put("id", event.id()).put("event", event.type().text());
-    if (event.type() == Sighting.Type.CROSSED) {
+    if (event.type() == PipelineSighting.Type.CROSSED) {
       json.put("line", event.place()).put("direction", event.direction());
     } else {
       json.put("zone", event.place());
@@ -148,7 +148,7 @@ public final class ObjectWatch {
     event.counts().forEach(json.putObject("counts")::put);
     return new Event(
         json,
-        new Sighting(
+        new PipelineSighting(
             pipeline.name(),
             pipeline.site(),
             event.type(),

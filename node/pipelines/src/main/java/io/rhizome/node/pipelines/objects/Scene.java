@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.mesh.v1.SceneNotes.Occupant;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.policy.resources.ObjectSpec;
 import io.rhizome.node.policy.resources.Shape;
 import io.rhizome.node.policy.resources.Shape.Point;
@@ -183,7 +183,8 @@ final class Scene {
   }
 
   private ObjectEvent describeVisit(Track track, Followed object, String zone, ZoneVisit visit) {
-    Sighting.Type type = visit.isInside() ? Sighting.Type.ENTERED : Sighting.Type.LEFT;
+    PipelineSighting.Type type =
+        visit.isInside() ? PipelineSighting.Type.ENTERED : PipelineSighting.Type.LEFT;
     return new ObjectEvent(
         type, track, object.serial++, zone, "", visit.stayMillis(), occupantsOf(zone));
   }
@@ -192,7 +193,7 @@ final class Scene {
     Map<String, Long> counts = crossings.computeIfAbsent(line, first -> new LinkedHashMap<>());
     counts.merge(direction, 1L, Long::sum);
     return new ObjectEvent(
-        Sighting.Type.CROSSED,
+        PipelineSighting.Type.CROSSED,
         track,
         object.serial++,
         line,

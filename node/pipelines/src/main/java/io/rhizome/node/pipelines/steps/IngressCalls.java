@@ -77,7 +77,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     // An escalation leaves time to answer without it.
     long timeoutNanos =
         limit == null ? leftNanos : Math.min(TimeUnit.NANOSECONDS.convert(limit), leftNanos / 2);
-    StepResponse reply = new StepResponse(model);
+    StepListener reply = new StepListener(model);
     if (cancelled || timeoutNanos <= 0) {
       reply.expire();
       return reply.response;
@@ -181,11 +181,11 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     }
   }
 
-  private final class StepResponse implements ResponseListener.Unary {
+  private final class StepListener implements ResponseListener.Unary {
     final CompletableFuture<ModelInferResponse> response = new CompletableFuture<>();
     private final String model;
 
-    StepResponse(String model) {
+    StepListener(String model) {
       this.model = model;
     }
 
@@ -194,12 +194,12 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
       spent.accumulateAndGet(answer.timing(), RequestTiming::plus);
       try (answer) {
         int bytes = answer.size();
-        if (bytes > StepAnswer.MAX_BYTES) {
+        if (bytes > StepResponse.MAX_BYTES) {
           onFailed(
               new ServingError(
                   ErrorCode.TOO_LARGE,
                   "model '%s' answered with %d bytes, and a step reads %d at most; give it a task or --postprocess"
-                      .formatted(model, bytes, StepAnswer.MAX_BYTES)));
+                      .formatted(model, bytes, StepResponse.MAX_BYTES)));
           return;
         }
         ModelInferResponse parsed = answer.tensors();

@@ -136,12 +136,12 @@ public final class StepRun {
         });
   }
 
-  private static List<Finding> kept(Step step, StepAnswer answer) {
+  private static List<Finding> kept(Step step, StepResponse answer) {
     Condition keep = step.keep();
     return answer.findings().stream().filter(one -> keep == null || one.meets(keep)).toList();
   }
 
-  private CompletableFuture<StepAnswer> answer(Step step, StepInput of) {
+  private CompletableFuture<StepResponse> answer(Step step, StepInput of) {
     Escalation escalation = step.escalate();
     return call(step.model(), step.output(), of, null)
         .thenCompose(
@@ -153,7 +153,7 @@ public final class StepRun {
                     : completedFuture(own));
   }
 
-  private StepAnswer settle(StepAnswer own, StepAnswer better, @Nullable Throwable failure) {
+  private StepResponse settle(StepResponse own, StepResponse better, @Nullable Throwable failure) {
     if (failure != null) {
       markEscalated(ApiErrors.of(failure).message());
       return own;
@@ -170,14 +170,14 @@ public final class StepRun {
     }
   }
 
-  private CompletableFuture<StepAnswer> call(
+  private CompletableFuture<StepResponse> call(
       String model, String output, StepInput of, @Nullable Duration limit) {
     return calls
         .infer(model, of, limit)
         .thenApply(
             response -> {
               try {
-                StepAnswer answer = StepAnswer.read(model, response, output);
+                StepResponse answer = StepResponse.read(model, response, output);
                 if (answer.called().has("models")) {
                   answer.called().path("models").forEach(inner -> models.add(inner.asText()));
                 } else {

@@ -11,8 +11,8 @@ import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.mesh.cluster.NodeAdvertisement;
@@ -65,7 +65,7 @@ public final class PortCertificates {
   private final Identity node;
   private final boolean paired;
   private final long startedNanos;
-  private final StateFile<String> termFile;
+  private final StateFile<String> hostCertificateFile;
 
   /** The certificates of the mesh's CA that this node passes on; empty unless it is a pod. */
   private final String authorityChain;
@@ -78,7 +78,7 @@ public final class PortCertificates {
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
   private final NodeRuntime runtime;
   private volatile @Nullable PortCertificate own;
-  private volatile Predicate<NodeId> admitted = renewer -> true;
+  private volatile Predicate<NodeId> enrolled = renewer -> true;
 
   /** The body of the last certificate that policy had for this node. */
   private String received = "";
@@ -107,15 +107,18 @@ public final class PortCertificates {
     this.runtime = runtime;
     this.ownSource = new OwnCertificate(node, this::hosts, runtime);
     this.file = NodeCertificate.fileIn(state, node.nodeId());
-    this.termFile =
+    this.hostCertificateFile =
         state.in("identity").file("host-term.pem", StateFormat.fetched(StateFormat.Codec.TEXT));
     this.authorityChain = NodeCertificate.chainFileIn(state).read().orElse("");
-    file.read().ifPresent(this::takeWithStoredTerm);
+    file.read().ifPresent(this::takeWithStoredHostCertificate);
   }
 
-  private void takeWithStoredTerm(NodeCertificate issued) {
+  private void takeWithStoredHostCertificate(NodeCertificate issued) {
     ownSource.install(issued.decode());
-    termFile.read().map(PortCertificates::certificatesIn).ifPresent(ownSource::restoreTerm);
+    hostCertificateFile
+        .read()
+        .map(PortCertificates::certificatesIn)
+        .ifPresent(ownSource::restoreHostCertificate);
   }
 
   private static List<X509Certificate> certificatesIn(String pem) {
@@ -132,8 +135,8 @@ public final class PortCertificates {
   }
 
   /** Sets the test of whether a renewer is still a member. */
-  public void watchRenewers(Predicate<NodeId> isAdmitted) {
-    admitted = isAdmitted;
+  public void watchRenewers(Predicate<NodeId> isEnrolled) {
+    enrolled = isEnrolled;
   }
 
   /** Returns the name that the nodes of this site share, if this node's certificate has it. */
@@ -168,7 +171,7 @@ public final class PortCertificates {
     PortCertificate shown = own;
     return status.getUncertifiedHostsList().stream().anyMatch(ownSource::isCertifiable)
         || (!paired && isSelfSigned())
-        || termProblem().isPresent()
+        || hostCertificateProblem().isPresent()
         || (shown != null && shown.expiryProblem(runtime.wall().instant()).isPresent())
         || state.lostFiles().stream().anyMatch(lost -> lost.file().equals(file.path()))
         || status.getProblemsList().stream()
@@ -266,7 +269,7 @@ public final class PortCertificates {
         !ownSource.isIssued()
             || ownSource.uncertifiedHosts().stream().anyMatch(ownSource::isCertifiable)
             || ownSource.isEnding()
-            || ownSource.renewerProblem(admitted).isPresent()
+            || ownSource.renewerProblem(enrolled).isPresent()
             || authorityProblem().isPresent();
     return own != null
             && lacking
@@ -280,63 +283,68 @@ public final class PortCertificates {
    * is damaged. Blocks.
    */
   public synchronized void install(NodeCertificate issued) {
-    takeWithStoredTerm(issued);
+    takeWithStoredHostCertificate(issued);
     if (!file.read().equals(Optional.of(issued))) {
       file.writeEventually(issued);
     }
   }
 
-  /** Returns the term that a port needs for this node's hosts, if any. */
-  public Optional<OwnCertificate.WantedTerm> wantedTerm() {
-    return own == null ? Optional.empty() : ownSource.wantedTerm();
+  /** Returns the host certificate that a port needs, if any. */
+  public Optional<OwnCertificate.WantedCertificate> wantedHostCertificate() {
+    return own == null ? Optional.empty() : ownSource.wantedHostCertificate();
   }
 
   /**
-   * Asks one renewer after another until this node has the wanted term, and returns whether it has.
-   * A node that does not know the time asks all, and keeps the latest term. Blocks.
+   * Asks one renewer after another until this node has the wanted host certificate, and returns
+   * whether it has. A node that does not know the time asks all, and keeps the latest host
+   * certificate. Blocks.
    *
-   * @param ask returns the term that a renewer releases, as PEM
+   * @param ask returns the host certificate that a renewer releases, as PEM
    */
-  public boolean renewTerm(
-      OwnCertificate.WantedTerm wanted, Function<NodeId, Optional<String>> ask) {
+  public boolean renewHostCertificate(
+      OwnCertificate.WantedCertificate wanted, Function<NodeId, Optional<String>> ask) {
     boolean taken = false;
     for (NodeId renewer : wanted.renewers()) {
-      taken |= ask.apply(renewer).map(this::installTerm).orElse(false);
-      if (wantedTerm().isEmpty()) {
+      taken |= ask.apply(renewer).map(this::installHostCertificate).orElse(false);
+      if (wantedHostCertificate().isEmpty()) {
         return true;
       }
     }
     return taken && wanted.number() < 0;
   }
 
-  /** Saves a term, as PEM, unless {@link OwnCertificate#installTerm} refuses it. Blocks. */
-  synchronized boolean installTerm(String pem) {
-    boolean taken = ownSource.installTerm(certificatesIn(pem));
-    if (taken && !termFile.read().equals(Optional.of(pem))) {
-      termFile.writeEventually(pem);
+  /**
+   * Saves a host certificate, as PEM, unless {@link OwnCertificate#installHostCertificate} refuses
+   * it. Blocks.
+   */
+  synchronized boolean installHostCertificate(String pem) {
+    boolean taken = ownSource.installHostCertificate(certificatesIn(pem));
+    if (taken && !hostCertificateFile.read().equals(Optional.of(pem))) {
+      hostCertificateFile.writeEventually(pem);
     }
     return taken;
   }
 
   /**
-   * Releases the present term of a node, as PEM; empty if this node's clock is unset or has just
-   * jumped. If peers dispute it, the earliest of the clocks counts. Blocks.
+   * Releases the present host certificate of a node, as PEM; empty if this node's clock is unset or
+   * has just jumped. If peers dispute it, the earliest of the clocks counts. Blocks.
    *
-   * @param ownersTime an earlier time, if the owner wants the term for that
+   * @param ownersTime an earlier time, if the owner wants the host certificate for that
    * @throws GeneralSecurityException if this node does not renew that certificate for that owner
    */
-  public Optional<String> releaseTerm(NodeCertificate issued, Instant ownersTime)
+  public Optional<String> releaseHostCertificate(NodeCertificate issued, Instant ownersTime)
       throws GeneralSecurityException {
-    HostTerms series =
-        HostTerms.of(issued.decode())
+    HostCertificates series =
+        HostCertificates.of(issued.decode())
             .orElseThrow(() -> new GeneralSecurityException("it carries no terms"));
     Instant now = ownSource.earliestTime().orElse(null);
     if (now == null) {
       return Optional.empty();
     }
-    List<X509Certificate> term =
+    List<X509Certificate> hostCertificate =
         series.release(node, issued.node(), ownersTime.isBefore(now) ? ownersTime : now);
-    return Optional.of(term.stream().map(Pem::certificate).collect(Collectors.joining()));
+    return Optional.of(
+        hostCertificate.stream().map(Pem::certificate).collect(Collectors.joining()));
   }
 
   private void save(String body) {
@@ -362,10 +370,10 @@ public final class PortCertificates {
     return Optional.ofNullable(authority).flatMap(ownSource::authorityProblem);
   }
 
-  private Optional<Problem> termProblem() {
+  private Optional<Problem> hostCertificateProblem() {
     return own == null
         ? Optional.empty()
-        : ownSource.renewerProblem(admitted).or(ownSource::termProblem);
+        : ownSource.renewerProblem(enrolled).or(ownSource::hostCertificateProblem);
   }
 
   /** A paired node has a problem of its own, once its requests for a certificate keep failing. */
@@ -390,11 +398,11 @@ public final class PortCertificates {
         own == null
             ? Optional.empty()
             : ownSource.hostProblem(advertisement.machine(), advertisement.otherHosts());
-    Optional<Problem> ofTerm =
-        own == null ? Optional.empty() : termProblem().or(ownSource::clockProblem);
+    Optional<Problem> ofHostCertificate =
+        own == null ? Optional.empty() : hostCertificateProblem().or(ownSource::clockProblem);
     return Stream.concat(
             used.stream().map(certificate -> certificate.expiryProblem(now)),
-            Stream.of(ofHosts, ofTerm, authorityProblem(), uncertifiedProblem()))
+            Stream.of(ofHosts, ofHostCertificate, authorityProblem(), uncertifiedProblem()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

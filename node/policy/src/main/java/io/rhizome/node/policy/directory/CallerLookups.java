@@ -12,7 +12,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Asks the directory for the admission of an unknown node that connects to a leaf. Thread-safe. */
+/**
+ * Asks the directory for the enrollment of an unknown node that connects to a leaf. Thread-safe.
+ */
 final class CallerLookups {
   /** Bounds what strangers can make a leaf ask over its metered link. */
   static final int MAX_MISSES = 64;

@@ -21,7 +21,7 @@ import io.rhizome.node.mesh.transport.Lane;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.policy.enrollment.Enrollments;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -43,14 +43,14 @@ final class DirectoryClient implements FarMembers.Directory {
   private final Supplier<MembershipView> membership;
   private final Supplier<Enrollments> enrollments;
   private final MeshChannels channels;
-  private final FarAdmissions admissions;
+  private final FarEnrollments farEnrollments;
   private final Supplier<Set<NodeId>> fetched;
   private final Executor blocking;
-  private final AdmissionPages pages;
+  private final EnrollmentPages pages;
   private volatile Core core = new Core(-1, false);
 
   /**
-   * Whether one version of policy admits a node that is no leaf. Without one, gossip follows all.
+   * Whether one version of policy enrolls a node that is no leaf. Without one, gossip follows all.
    */
   private record Core(long version, boolean exists) {}
 
@@ -58,16 +58,16 @@ final class DirectoryClient implements FarMembers.Directory {
       Supplier<MembershipView> membership,
       Supplier<Enrollments> enrollments,
       MeshChannels channels,
-      FarAdmissions admissions,
+      FarEnrollments farEnrollments,
       Supplier<Set<NodeId>> fetched,
       Executor blocking,
       LongSupplier nanoClock) {
-    this.admissions = admissions;
+    this.farEnrollments = farEnrollments;
     this.fetched = fetched;
     this.blocking = blocking;
     pages =
-        new AdmissionPages(
-            admissions,
+        new EnrollmentPages(
+            farEnrollments,
             request -> call(DirectoryServiceGrpc.getListAdmissionsMethod(), request),
             blocking,
             nanoClock);
@@ -76,7 +76,7 @@ final class DirectoryClient implements FarMembers.Directory {
     this.channels = channels;
   }
 
-  AdmissionPages pages() {
+  EnrollmentPages pages() {
     return pages;
   }
 
@@ -134,13 +134,13 @@ final class DirectoryClient implements FarMembers.Directory {
   @Override
   public CompletableFuture<List<Member>> ask(Question question) {
     boolean all = question.subject() == FarMembers.Subject.ALL;
-    Set<NodeId> known = admissions.keptNodes();
+    Set<NodeId> known = farEnrollments.keptNodes();
     known.retainAll(fetched.get());
     FindMembersRequest request =
         FindMembersRequest.newBuilder()
-            .setTakesAdmissions(!all && enrollments.get().isProtected())
+            .setTakesEnrollments(!all && enrollments.get().isProtected())
             .addAllKnown(
-                known.stream().limit(FarAdmissions.MAX_PASSED).map(NodeId::prefix).toList())
+                known.stream().limit(FarEnrollments.MAX_PASSED).map(NodeId::prefix).toList())
             .setSubject(question.subject().name())
             .setName(question.name())
             .setVersion(question.version())
@@ -159,13 +159,13 @@ final class DirectoryClient implements FarMembers.Directory {
                     .toList());
   }
 
-  /** Learns the admission of one node, which may be this one. */
-  CompletableFuture<?> askForAdmission(NodeId node) {
+  /** Learns the enrollment of one node, which may be this one. */
+  CompletableFuture<?> askForEnrollment(NodeId node) {
     return find(
         FindMembersRequest.newBuilder()
             .setSubject(FarMembers.Subject.NODE.name())
             .setName(node.toString())
-            .setTakesAdmissions(true)
+            .setTakesEnrollments(true)
             .build());
   }
 
@@ -173,10 +173,10 @@ final class DirectoryClient implements FarMembers.Directory {
     return call(DirectoryServiceGrpc.getFindMembersMethod(), request)
         .thenCompose(
             response ->
-                response.getAdmissionsCount() == 0
+                response.getEnrollmentsCount() == 0
                     ? CompletableFuture.completedFuture(response)
                     : CompletableFuture.runAsync(
-                            () -> admissions.learn(response.getAdmissionsList()), blocking)
+                            () -> farEnrollments.learn(response.getEnrollmentsList()), blocking)
                         .thenApply(done -> response));
   }
 

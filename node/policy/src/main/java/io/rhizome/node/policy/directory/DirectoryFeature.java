@@ -15,7 +15,7 @@ import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.join.AddressCalls;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.store.state.StateDirectory;
 import java.time.Duration;
@@ -38,9 +38,9 @@ public final class DirectoryFeature implements Feature {
   private final ShutdownSequence shutdown;
   private final Executor blocking;
   private final DirectoryClient client;
-  private final MeetingPlaces meetingPlaces;
+  private final FallbackSeeds fallbackSeeds;
 
-  private final FarAdmissions admissions;
+  private final FarEnrollments enrollments;
   private final CallerLookups callers;
   private final Introductions introductions;
 
@@ -51,7 +51,7 @@ public final class DirectoryFeature implements Feature {
    * @param leads gives the addresses at which members that are out of contact may be
    */
   public DirectoryFeature(
-      FarAdmissions admissions,
+      FarEnrollments enrollments,
       AddressCalls strangers,
       Supplier<List<Endpoint>> leads,
       StateDirectory state,
@@ -71,26 +71,26 @@ public final class DirectoryFeature implements Feature {
     this.runtime = runtime;
     this.shutdown = shutdown;
     this.blocking = blocking;
-    this.admissions = admissions;
+    this.enrollments = enrollments;
     FarMembers far = members.far();
     client =
         new DirectoryClient(
             membership,
             enrolled::current,
             channels,
-            admissions,
+            enrollments,
             () -> far.fetched().members().keySet(),
             blocking,
             runtime::nanos);
-    meetingPlaces = new MeetingPlaces(client, membership, state);
+    fallbackSeeds = new FallbackSeeds(client, membership, state);
     callers =
         new CallerLookups(
-            enrolled::current, admissions::keptNodes, client::askForAdmission, runtime::nanos);
+            enrolled::current, enrollments::keptNodes, client::askForEnrollment, runtime::nanos);
     introductions =
         new Introductions(
             client,
-            admissions,
-            meetingPlaces,
+            enrollments,
+            fallbackSeeds,
             strangers,
             leads,
             state,
@@ -103,10 +103,10 @@ public final class DirectoryFeature implements Feature {
 
   /** The addresses at which a leaf may meet others. Empty unless it has lost all other sites. */
   public List<Endpoint> leads() {
-    return meetingPlaces.leads();
+    return fallbackSeeds.leads();
   }
 
-  /** Finds the admission of a node that connects, if this leaf lacks it. Never fails. */
+  /** Finds the enrollment of a node that connects, if this leaf lacks it. Never fails. */
   public CompletableFuture<Void> findCaller(NodeId caller) {
     return callers.find(caller);
   }
@@ -117,36 +117,36 @@ public final class DirectoryFeature implements Feature {
    */
   public CompletionStage<PolicyImage> addFarNodesTo(PolicyImage excerpt) {
     return excerpt.snapshot().lacksFarNodes()
-        ? client.pages().fetchAll().handle((done, failure) -> admissions.addTo(excerpt))
+        ? client.pages().fetchAll().handle((done, failure) -> enrollments.addTo(excerpt))
         : CompletableFuture.completedFuture(excerpt);
   }
 
   @Override
   public List<PeerService> peerServices() {
-    DirectoryAnswers answers =
-        new DirectoryAnswers(
+    DirectoryQueries answers =
+        new DirectoryQueries(
             membership,
             members.sightings()::current,
             site -> channels.links().prices().isLeaf(site),
             member -> routing.place(member, member));
     return List.of(
-        PeerService.of(new DirectoryService(answers, client, admissions)).blockingOn(blocking),
-        PeerService.forStrangers(new IntroductionService(admissions, enrolled))
+        PeerService.of(new DirectoryService(answers, client, enrollments)).blockingOn(blocking),
+        PeerService.forStrangers(new IntroductionService(enrollments, enrolled))
             .blockingOn(blocking));
   }
 
-  /** Asks again before it drops a superseded admission, so that calls to that node go on. */
-  private void renewAdmissions() {
+  /** Asks again before it drops a superseded enrollment, so that calls to that node go on. */
+  private void renewEnrollments() {
     CompletableFuture<?>[] answers =
-        admissions.findSuperseded().stream()
-            .map(client::askForAdmission)
+        enrollments.findSuperseded().stream()
+            .map(client::askForEnrollment)
             .toArray(CompletableFuture<?>[]::new);
     if (answers.length == 0) {
-      admissions.dropOutdated();
+      enrollments.dropOutdated();
     } else {
       var unused =
           CompletableFuture.allOf(answers)
-              .whenCompleteAsync((done, failure) -> admissions.dropOutdated(), blocking);
+              .whenCompleteAsync((done, failure) -> enrollments.dropOutdated(), blocking);
     }
   }
 
@@ -157,8 +157,8 @@ public final class DirectoryFeature implements Feature {
             PERIOD,
             () -> {
               members.far().expire();
-              meetingPlaces.tick(runtime.nanos());
-              renewAdmissions();
+              fallbackSeeds.tick(runtime.nanos());
+              renewEnrollments();
               client
                   .pages()
                   .expire(enrolled.current().policy().version() / EpochStatement.VERSIONS);

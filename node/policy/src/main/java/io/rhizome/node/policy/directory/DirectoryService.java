@@ -15,7 +15,7 @@ import io.rhizome.mesh.v1.MeetingPoints;
 import io.rhizome.node.mesh.members.FarMembers.Question;
 import io.rhizome.node.mesh.members.FarMembers.Subject;
 import io.rhizome.node.mesh.transport.CallingPeer;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,12 +26,12 @@ import java.util.stream.Stream;
  * block.
  */
 final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBase {
-  private final DirectoryAnswers answers;
+  private final DirectoryQueries answers;
   private final DirectoryClient sites;
-  private final FarAdmissions admissions;
+  private final FarEnrollments enrollments;
 
-  DirectoryService(DirectoryAnswers answers, DirectoryClient sites, FarAdmissions admissions) {
-    this.admissions = admissions;
+  DirectoryService(DirectoryQueries answers, DirectoryClient sites, FarEnrollments enrollments) {
+    this.enrollments = enrollments;
     this.answers = answers;
     this.sites = sites;
   }
@@ -59,7 +59,7 @@ final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBa
                 sites.siteOf(caller),
                 new Question(subject, request.getName(), request.getVersion()))
             .toBuilder();
-    if (request.getTakesAdmissions() && subject != Subject.ALL) {
+    if (request.getTakesEnrollments() && subject != Subject.ALL) {
       Set<Long> known = new HashSet<>(request.getKnownList());
       // A node that has just connected to the caller may not have been seen here.
       (subject == Subject.NODE
@@ -67,9 +67,9 @@ final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBa
               : response.getMembersList().stream().map(member -> member.getInfo().getNodeId()))
           .flatMap(DirectoryService::parseId)
           .filter(node -> !known.contains(node.prefix()))
-          .limit(FarAdmissions.MAX_KEPT)
+          .limit(FarEnrollments.MAX_KEPT)
           .toList()
-          .forEach(node -> admissions.witness(node).ifPresent(response::addAdmissions));
+          .forEach(node -> enrollments.witness(node).ifPresent(response::addEnrollments));
     }
     observer.onNext(response.build());
     observer.onCompleted();
@@ -87,7 +87,7 @@ final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBa
   public void listAdmissions(
       ListAdmissionsRequest request, StreamObserver<ListAdmissionsResponse> observer) {
     ((ServerCallStreamObserver<ListAdmissionsResponse>) observer).setCompression("gzip");
-    observer.onNext(admissions.pageAfter(request.getAfter()));
+    observer.onNext(enrollments.pageAfter(request.getAfter()));
     observer.onCompleted();
   }
 

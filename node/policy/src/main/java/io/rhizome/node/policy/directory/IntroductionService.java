@@ -9,25 +9,25 @@ import io.rhizome.mesh.v1.IntroductionServiceGrpc;
 import io.rhizome.node.mesh.identity.EnrolledMembers;
 import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.node.mesh.transport.EnrolledPeerInterceptor;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import java.util.HashSet;
 import java.util.Set;
 
 /** Serves {@code rhizome.mesh.v1.IntroductionService}. Verifies signatures, so it may block. */
 final class IntroductionService extends IntroductionServiceGrpc.IntroductionServiceImplBase {
-  private final FarAdmissions admissions;
+  private final FarEnrollments enrollments;
   private final EnrolledMembers enrolled;
 
-  IntroductionService(FarAdmissions admissions, EnrolledMembers enrolled) {
-    this.admissions = admissions;
+  IntroductionService(FarEnrollments enrollments, EnrolledMembers enrolled) {
+    this.enrollments = enrollments;
     this.enrolled = enrolled;
   }
 
   @Override
   public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
-    if (request.hasOwn() && !admissions.keptNodes().contains(caller)) {
-      admissions.learnCaller(caller, request.getOwn());
+    if (request.hasOwn() && !enrollments.keptNodes().contains(caller)) {
+      enrollments.learnCaller(caller, request.getOwn());
     }
     if (!enrolled.isNode(caller)) {
       observer.onError(EnrolledPeerInterceptor.refusal(caller).asException());
@@ -36,8 +36,8 @@ final class IntroductionService extends IntroductionServiceGrpc.IntroductionServ
     Set<Long> known = new HashSet<>(request.getKnownList());
     observer.onNext(
         IntroduceResponse.newBuilder()
-            .addAllAdmissions(
-                admissions.passOn(
+            .addAllEnrollments(
+                enrollments.passOn(
                     node ->
                         !request.getKnowsAll()
                             && !node.equals(caller)

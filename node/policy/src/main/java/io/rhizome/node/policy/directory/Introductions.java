@@ -9,7 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.IntroduceRequest;
 import io.rhizome.mesh.v1.IntroduceResponse;
 import io.rhizome.mesh.v1.IntroductionServiceGrpc;
-import io.rhizome.mesh.v1.WitnessedAdmission;
+import io.rhizome.mesh.v1.WitnessedEnrollment;
 import io.rhizome.node.base.runtime.SlowingSchedule;
 import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.mesh.cluster.Membership;
@@ -18,7 +18,7 @@ import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.join.AddressCalls;
-import io.rhizome.node.policy.origins.FarAdmissions;
+import io.rhizome.node.policy.origins.FarEnrollments;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
@@ -36,14 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the leaves of a protected mesh learn each other's admissions while no directory is in reach.
- * A node keeps its own witnessed admission on disk for that time. It shows it at the addresses that
- * gossip tries, and asks the members there for the admissions of those that came before.
+ * Lets the leaves of a protected mesh learn each other's enrollments while no directory is in
+ * reach. A node keeps its own witnessed enrollment on disk for that time. It shows it at the
+ * addresses that gossip tries, and asks the members there for the enrollments of those that came
+ * before.
  */
 final class Introductions {
   private static final Logger log = LoggerFactory.getLogger(Introductions.class);
-  private static final StateFormat<WitnessedAdmission> FORMAT =
-      StateFormat.fetched(NodeFiles.codecOf(WitnessedAdmission.parser()));
+  private static final StateFormat<WitnessedEnrollment> FORMAT =
+      StateFormat.fetched(NodeFiles.codecOf(WitnessedEnrollment.parser()));
 
   /** The longest pause bounds the time until a leaf learns of one that has come later. */
   private static final Backoff PAUSE_NANOS =
@@ -56,23 +57,23 @@ final class Introductions {
   private final MeshChannels channels;
   private final Executor blocking;
   private final DirectoryClient client;
-  private final FarAdmissions admissions;
-  private final MeetingPlaces meetingPlaces;
+  private final FarEnrollments enrollments;
+  private final FallbackSeeds fallbackSeeds;
   private final AddressCalls addresses;
   private final Supplier<List<Endpoint>> leads;
-  private final StateFile<WitnessedAdmission> file;
+  private final StateFile<WitnessedEnrollment> file;
   private final SlowingSchedule asking = new SlowingSchedule();
-  private @Nullable WitnessedAdmission saved;
+  private @Nullable WitnessedEnrollment saved;
   private volatile boolean learned;
   private long pauseNanos;
   private long lastNanos;
   private int turn;
 
-  /** Reads the stored admission, which blocks. */
+  /** Reads the stored enrollment, which blocks. */
   Introductions(
       DirectoryClient client,
-      FarAdmissions admissions,
-      MeetingPlaces meetingPlaces,
+      FarEnrollments enrollments,
+      FallbackSeeds fallbackSeeds,
       AddressCalls addresses,
       Supplier<List<Endpoint>> leads,
       StateDirectory state,
@@ -85,13 +86,13 @@ final class Introductions {
     this.channels = channels;
     this.blocking = blocking;
     this.client = client;
-    this.admissions = admissions;
-    this.meetingPlaces = meetingPlaces;
+    this.enrollments = enrollments;
+    this.fallbackSeeds = fallbackSeeds;
     this.addresses = addresses;
     this.leads = leads;
     file = state.in("policy").file("own-admission", FORMAT);
     saved = file.read().orElse(null);
-    admissions.learn(Stream.ofNullable(saved).toList());
+    enrollments.learn(Stream.ofNullable(saved).toList());
   }
 
   /** Call it every few seconds, from one thread; blocks. */
@@ -113,27 +114,27 @@ final class Introductions {
   }
 
   private void keepOwn(long nowNanos, boolean mayAsk) {
-    WitnessedAdmission own = admissions.own().orElse(null);
+    WitnessedEnrollment own = enrollments.own().orElse(null);
     if (own != null && !own.equals(saved)) {
       saved = own;
       file.writeEventually(own);
     }
-    if (!mayAsk || !admissions.needsOwn()) {
+    if (!mayAsk || !enrollments.needsOwn()) {
       asking.restart();
     } else if (asking.isDue(nowNanos)) {
       asking.onAttempt(nowNanos);
-      logFailure(client.askForAdmission(membership.get().self()));
+      logFailure(client.askForEnrollment(membership.get().self()));
     }
   }
 
   private void introduce() {
     boolean knowsAll = !enrolled.current().policy().lacksFarNodes();
     IntroduceRequest.Builder builder = IntroduceRequest.newBuilder().setKnowsAll(knowsAll);
-    admissions.own().ifPresent(builder::setOwn);
+    enrollments.own().ifPresent(builder::setOwn);
     if (knowsAll && !builder.hasOwn()) {
       return;
     }
-    admissions.keptNodes().forEach(known -> builder.addKnown(known.prefix()));
+    enrollments.keptNodes().forEach(known -> builder.addKnown(known.prefix()));
     IntroduceRequest request = builder.build();
     MembershipView view = membership.get();
     List<Member> peers =
@@ -153,10 +154,10 @@ final class Introductions {
                 .thenApply(AddressCalls.Answer::message));
       }
     }
-    // All leaves show their admissions at the meeting points, so those know the most.
-    List<Member> points = peers.stream().filter(meetingPlaces::contains).toList();
+    // All leaves show their enrollments at the meeting points, so those know the most.
+    List<Member> points = peers.stream().filter(fallbackSeeds::contains).toList();
     List<Member> asked = points.isEmpty() ? peers : points;
-    if (!knowsAll && !asked.isEmpty() && request.getKnownCount() < FarAdmissions.MAX_KEPT) {
+    if (!knowsAll && !asked.isEmpty() && request.getKnownCount() < FarEnrollments.MAX_KEPT) {
       NodeId peer = asked.get(Math.floorMod(turn++, asked.size())).id();
       learnFrom(
           channels
@@ -173,8 +174,8 @@ final class Introductions {
     logFailure(
         call.thenAcceptAsync(
             answer -> {
-              if (admissions.learn(
-                  answer.getAdmissionsList().stream().limit(FarAdmissions.MAX_PASSED).toList())) {
+              if (enrollments.learn(
+                  answer.getEnrollmentsList().stream().limit(FarEnrollments.MAX_PASSED).toList())) {
                 learned = true;
               }
             },

@@ -5,10 +5,10 @@
  * io.rhizome.node.policy.directory.DirectoryFeature}.
  *
  * <p>A request for a far model: {@code IngressRequest} -> {@code FarMembers} -> {@code
- * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryAnswers}.
+ * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryQueries}.
  *
- * <p>In a protected mesh a leaf also lacks the admissions of other leaves. They come with the
- * directory's answers, from {@code CallerLookups} and {@code AdmissionPages}, or from {@code
+ * <p>In a protected mesh a leaf also lacks the enrollments of other leaves. They come with the
+ * directory's answers, from {@code CallerLookups} and {@code EnrollmentPages}, or from {@code
  * Introductions} while no directory is in reach.
  */
 @NullMarked

@@ -27,12 +27,12 @@ public final class EnrollmentFile {
 
   private static final String OWNER_ONLY = "rwx------";
 
-  private static final StateFormat<Enrollments> ADMISSIONS =
+  private static final StateFormat<Enrollments> ENROLLMENTS =
       StateFormat.guarded(new StateFormat.Codec<>(EnrollmentFile::encode, EnrollmentFile::decode))
           .secret();
 
   private final StateFile<Enrollments> file;
-  private final UnfoundedMark unfounded;
+  private final BootstrapMarker unfounded;
 
   /** The file of that policy directory. Restricts the directory to its owner if it exists. */
   public EnrollmentFile(StateDirectory policy) throws IOException {
@@ -40,8 +40,8 @@ public final class EnrollmentFile {
     if (Files.isDirectory(directory)) {
       requireOwner(directory);
     }
-    this.file = policy.file("admissions", ADMISSIONS);
-    this.unfounded = new UnfoundedMark(policy);
+    this.file = policy.file("admissions", ENROLLMENTS);
+    this.unfounded = new BootstrapMarker(policy);
   }
 
   /** A node of the wrong user could never save a revocation. A read-only disk is only reported. */

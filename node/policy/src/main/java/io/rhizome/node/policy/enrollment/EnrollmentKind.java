@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** The resource kinds that define membership. None can be applied from a file. */
 public enum EnrollmentKind {
-  /** An admitted node, named by its id. */
+  /** An enrolled node, named by its id. */
   NODE("Node"),
   /** An operator, named by its id. */
   OPERATOR("Operator"),

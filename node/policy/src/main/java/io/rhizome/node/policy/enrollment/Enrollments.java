@@ -37,10 +37,10 @@ public final class Enrollments implements EnrollmentView {
 
   private final PolicySnapshot policy;
 
-  /** The admissions that were learned from peers, whether they count now or not. */
+  /** The enrollments that were learned from peers, whether they count now or not. */
   private final List<Resource> learned;
 
-  /** The learned admissions that count: policy lacks them, and has not revoked them. */
+  /** The learned enrollments that count: policy lacks them, and has not revoked them. */
   private final Map<ResourceKey, Resource> far = new HashMap<>();
 
   /** The changes that came without a new version of policy. */
@@ -78,20 +78,20 @@ public final class Enrollments implements EnrollmentView {
     return derive(new PolicySnapshot(next.version(), kept), learned);
   }
 
-  /** Returns these members with other learned admissions. */
-  Enrollments withLearned(List<Resource> admissions) {
-    return derive(policy, List.copyOf(admissions));
+  /** Returns these members with other learned enrollments. */
+  Enrollments withLearned(List<Resource> enrollments) {
+    return derive(policy, List.copyOf(enrollments));
   }
 
-  private Enrollments derive(PolicySnapshot next, List<Resource> admissions) {
+  private Enrollments derive(PolicySnapshot next, List<Resource> enrollments) {
     boolean sameVersion = next.version() > 0 && next.version() == policy.version();
-    Enrollments made = new Enrollments(next, admissions, amendments + (sameVersion ? 1 : 0));
+    Enrollments made = new Enrollments(next, enrollments, amendments + (sameVersion ? 1 : 0));
     SortedMap<ResourceKey, Resource> all = new TreeMap<>(next.resources());
-    for (Resource admission : next.lacksFarNodes() ? admissions : List.<Resource>of()) {
-      ResourceKey key = admission.key();
+    for (Resource enrollment : next.lacksFarNodes() ? enrollments : List.<Resource>of()) {
+      ResourceKey key = enrollment.key();
       if (!all.containsKey(EnrollmentKind.REVOKED.key(key.name()))
-          && all.putIfAbsent(key, admission) == null) {
-        made.far.put(key, admission);
+          && all.putIfAbsent(key, enrollment) == null) {
+        made.far.put(key, enrollment);
       }
     }
     all.forEach(
@@ -187,7 +187,8 @@ public final class Enrollments implements EnrollmentView {
   }
 
   /**
-   * Returns an excerpt with the learned admissions, so that {@code Site} patterns meet their sites.
+   * Returns an excerpt with the learned enrollments, so that {@code Site} patterns meet their
+   * sites.
    */
   public PolicySnapshot addFarNodesTo(PolicySnapshot excerpt) {
     if (far.isEmpty()) {
@@ -198,7 +199,7 @@ public final class Enrollments implements EnrollmentView {
     return new PolicySnapshot(excerpt.version(), all);
   }
 
-  /** Returns whether a node counts only because this leaf has learned its admission. */
+  /** Returns whether a node counts only because this leaf has learned its enrollment. */
   public boolean isLearned(NodeId id) {
     return !far.isEmpty() && far.containsKey(EnrollmentKind.NODE.key(id));
   }
@@ -257,13 +258,13 @@ public final class Enrollments implements EnrollmentView {
     return key == null ? 0 : key.version();
   }
 
-  /** The admitted nodes, ordered by id. */
+  /** The enrolled nodes, ordered by id. */
   @Override
   public Collection<Roster.Entry> nodes() {
     return Collections.unmodifiableCollection(nodes.values());
   }
 
-  /** The admitted operators, ordered by id. */
+  /** The enrolled operators, ordered by id. */
   @Override
   public Collection<Roster.Entry> operators() {
     return Collections.unmodifiableCollection(operators.values());

@@ -52,7 +52,7 @@ final class EntryRules {
     }
   }
 
-  /** A leaf would miss the move of a node to another leaf, and refuse to let its admission go. */
+  /** A leaf would miss the move of a node to another leaf, and refuse to let its enrollment go. */
   private static void requireSameSite(PolicySnapshot policy, ResourceKey key, String body)
       throws PolicyException {
     Resource held = policy.resources().get(key);

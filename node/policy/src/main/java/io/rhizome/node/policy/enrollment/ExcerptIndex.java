@@ -12,7 +12,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.policy.certificates.NodeCertificate;
-import io.rhizome.node.policy.resources.Amendments;
+import io.rhizome.node.policy.resources.EnrollmentVersions;
 import io.rhizome.node.policy.resources.FleetSummary;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.node.policy.resources.SitePatterns;
@@ -32,10 +32,10 @@ import java.util.function.Predicate;
 
 /**
  * An index of one version of a protected policy, from which excerpts are cut. Each is a {@link
- * PolicyExcerpt} without the admissions of <em>far nodes</em>, which are those at other leaves.
+ * PolicyExcerpt} without the enrollments of <em>far nodes</em>, which are those at other leaves.
  * Versions that change nothing in an excerpt are {@linkplain PolicyRecord#blank blank}. Immutable.
  *
- * <p>Every excerpt keeps the admissions that a peer cannot safely show:
+ * <p>Every excerpt keeps the enrollments that a peer cannot safely show:
  *
  * <ul>
  *   <li>those whose origin is large, or has a mesh key, as the founding does;
@@ -48,7 +48,7 @@ public final class ExcerptIndex {
 
   private static final int CHARS_PER_LINK = 800;
 
-  /** Leaves the other half of what can be shown for the signatures, and the signer's admission. */
+  /** Leaves the other half of what can be shown for the signatures, and the signer's enrollment. */
   private static final int MAX_CHARS_AT_ONCE = MAX_SHOWN_CHARS / 2;
 
   private final PolicyImage whole;
@@ -64,7 +64,7 @@ public final class ExcerptIndex {
   /** What every excerpt has. */
   private final PolicyImage common;
 
-  /** Reads all admissions. */
+  /** Reads all enrollments. */
   ExcerptIndex(PolicyImage whole, FleetExcerpts.Rules rules, List<NodeId> voters) {
     this.whole = whole;
     PolicySnapshot policy = whole.snapshot();
@@ -97,7 +97,7 @@ public final class ExcerptIndex {
     common = kept.withMissing(marks(policy, fits ? summary : "{}"));
   }
 
-  /** Returns whether a node can prove its admission to a leaf that lacks it. */
+  /** Returns whether a node can prove its enrollment to a leaf that lacks it. */
   public static boolean canBeShown(PolicyImage policy, ResourceKey node) {
     Origin origin = policy.origins().get(node);
     if (origin == null || !policy.snapshot().resources().containsKey(node)) {
@@ -119,13 +119,13 @@ public final class ExcerptIndex {
   private static boolean mixesKinds(Origin link) {
     List<Change> changes = link.proposal().changes();
     return link.proposal().proof().by() == Proof.By.OPERATOR
-        && changes.stream().anyMatch(ExcerptIndex::putsAdmission)
+        && changes.stream().anyMatch(ExcerptIndex::putsEnrollment)
         && !changes.stream()
-            .allMatch(change -> putsAdmission(change) || change.key().equals(Origin.ENDORSEMENT));
+            .allMatch(change -> putsEnrollment(change) || change.key().equals(Origin.ENDORSEMENT));
   }
 
-  /** Returns whether a change writes the admission of a node. */
-  public static boolean putsAdmission(Change change) {
+  /** Returns whether a change writes the enrollment of a node. */
+  public static boolean putsEnrollment(Change change) {
     return change.body() != null && change.key().kind().equals(EnrollmentKind.NODE.text());
   }
 
@@ -133,11 +133,11 @@ public final class ExcerptIndex {
     return change.key().name().length() + Objects.toString(change.body(), "").length();
   }
 
-  /** Splits an operator's changes of admissions into proposals that {@link #canBeShown}. */
-  public static List<List<Change>> splitAdmissions(List<Change> admissions) {
+  /** Splits an operator's changes of enrollments into proposals that {@link #canBeShown}. */
+  public static List<List<Change>> splitEnrollments(List<Change> enrollments) {
     List<List<Change>> proposals = new ArrayList<>();
     int chars = 0;
-    for (Change change : admissions) {
+    for (Change change : enrollments) {
       if (proposals.isEmpty() || chars + countChars(change) > MAX_CHARS_AT_ONCE) {
         proposals.add(new ArrayList<>());
         chars = 0;
@@ -148,18 +148,18 @@ public final class ExcerptIndex {
     return proposals;
   }
 
-  private static Amendments findAmendments(PolicyImage policy) {
-    return Amendments.of(
+  private static EnrollmentVersions findAmendments(PolicyImage policy) {
+    return EnrollmentVersions.of(
         policy.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
             .filter(node -> isAmended(policy, node.key()))
             .toList());
   }
 
-  /** Returns whether an operator has written an admission, so that an earlier one may exist. */
+  /** Returns whether an operator has written an enrollment, so that an earlier one may exist. */
   private static boolean isAmended(PolicyImage policy, ResourceKey node) {
-    Resource admission = policy.snapshot().resources().get(node);
+    Resource enrollment = policy.snapshot().resources().get(node);
     Origin origin = policy.origins().get(node);
-    return (admission != null && admission.author().startsWith("operator:"))
+    return (enrollment != null && enrollment.author().startsWith("operator:"))
         || (origin != null
             && origin.proposal().proof().by() == Proof.By.OPERATOR
             && !origin.proposal().isEndorsement());
@@ -222,12 +222,12 @@ public final class ExcerptIndex {
     return whole;
   }
 
-  /** Returns whether a node can do without the admissions of far nodes. */
+  /** Returns whether a node can do without the enrollments of far nodes. */
   public boolean serves(NodeId node) {
     return servedSites.contains(siteOf(node));
   }
 
-  /** The admissions that every excerpt has. If they change, a leaf must compare its digest. */
+  /** The enrollments that every excerpt has. If they change, a leaf must compare its digest. */
   public Set<ResourceKey> shared() {
     return sharedView;
   }
@@ -272,14 +272,14 @@ public final class ExcerptIndex {
         change ->
             nodes.stream().anyMatch(node -> !new PolicyExcerpt(node).lacks(change.key()))
                 && !change.key().equals(Origin.ENDORSEMENT)
-                && !admitsFarNode(nodes.get(0), change);
+                && !enrollsFarNode(nodes.get(0), change);
     return (origin == null ? record.changes() : origin.proposal().changes())
             .stream().anyMatch(concerns)
         ? withChanges(record, record.changes().stream().filter(concerns).toList())
         : PolicyRecord.blank(record.version());
   }
 
-  private boolean admitsFarNode(NodeId node, Change change) {
+  private boolean enrollsFarNode(NodeId node, Change change) {
     String body = change.body();
     if (body == null || !change.key().kind().equals(EnrollmentKind.NODE.text())) {
       return false;

@@ -58,7 +58,7 @@ public final class FleetExcerpts {
 
   /**
    * Cuts a whole, protected policy to the form that a node holds. The node cannot see why a voter
-   * gave it the admission of a far node, so it keeps those that it has. A policy from {@link
+   * gave it the enrollment of a far node, so it keeps those that it has. A policy from {@link
    * #cutForSite} only loses the certificates of other nodes.
    */
   public PolicyImage cutLike(PolicySnapshot held, PolicyImage delivered, NodeId node) {
@@ -66,11 +66,11 @@ public final class FleetExcerpts {
       return new PolicyExcerpt(node).narrow(delivered);
     }
     if (held.lacksFarNodes()) {
-      // This index is not kept, because it holds all admissions.
+      // This index is not kept, because it holds all enrollments.
       ExcerptIndex index = new ExcerptIndex(delivered, rules, voters.get());
       if (index.serves(node)) {
-        Set<ResourceKey> admissions = Set.copyOf(held.list(EnrollmentKind.NODE.text()).keySet());
-        return index.excerptFor(node).withMissing(delivered.select(admissions::contains));
+        Set<ResourceKey> enrollments = Set.copyOf(held.list(EnrollmentKind.NODE.text()).keySet());
+        return index.excerptFor(node).withMissing(delivered.select(enrollments::contains));
       }
     }
     return held.isExcerpt() ? new PolicyExcerpt(node).of(delivered) : delivered;

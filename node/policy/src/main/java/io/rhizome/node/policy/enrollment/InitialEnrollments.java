@@ -43,7 +43,7 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
       if (e.isNewer()) {
         throw new ConfigException(String.valueOf(e.getMessage()), e);
       }
-      // The roster is no way out, because it would admit the nodes that were revoked since.
+      // The roster is no way out, because it would enroll the nodes that were revoked since.
       kept =
           Optional.of(
               derive(file, copy)
@@ -71,7 +71,7 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }
 
-  /** A leaf does not rewrite its admissions for each node that joins the fleet. */
+  /** A leaf does not rewrite its enrollments for each node that joins the fleet. */
   private static Enrollments addNodesOfExcerpt(
       Enrollments saved, EnrollmentFile file, ImageFile copy) {
     PolicySnapshot policy = read(copy);

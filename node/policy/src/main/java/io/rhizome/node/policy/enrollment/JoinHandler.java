@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits a joining node by proposing its statement under its token. The voters decide whether the
+ * Enrolls a joining node by proposing its statement under its token. The voters decide whether the
  * token allows it. Thread-safe and non-blocking.
  */
 public final class JoinHandler {
@@ -70,7 +70,7 @@ public final class JoinHandler {
   }
 
   /**
-   * Admits a key. Completes once the store has acknowledged it, and so shows it. Fails with a
+   * Enrolls a key. Completes once the store has acknowledged it, and so shows it. Fails with a
    * {@link PolicyException}, or with a gRPC status if the nonce is invalid.
    */
   public CompletionStage<Void> join(PublicKey joiner, JoinRequest request) {
@@ -94,8 +94,8 @@ public final class JoinHandler {
           MeshRules.denied(
               "this mesh needs release 0.7 or newer; install that on this machine, and join again with the same token"));
     }
-    if (isAdmitted(store.snapshot(), joiner)) {
-      return admit(joiner, statement, request);
+    if (isEnrolled(store.snapshot(), joiner)) {
+      return enroll(joiner, statement, request);
     }
     if (store.snapshot().isExcerpt() && !takeLookup()) {
       return refused(
@@ -103,18 +103,18 @@ public final class JoinHandler {
               Code.NO_QUORUM,
               "too many nodes are joining through this leaf; try again in ten minutes, or use a token from the head office"));
     }
-    return findAdmission(joiner)
+    return findEnrollment(joiner)
         .thenCompose(
-            admitted ->
-                admitted
-                    ? admit(joiner, statement, request)
+            enrolled ->
+                enrolled
+                    ? enroll(joiner, statement, request)
                     : withToken(
                         request,
                         policy -> {
                           // Verify the token first, so that outsiders cannot fill the bounded set
                           // of used nonces.
                           TokenBody unused = signedToken(policy, request);
-                          return admit(joiner, statement, request);
+                          return enroll(joiner, statement, request);
                         }));
   }
 
@@ -154,7 +154,7 @@ public final class JoinHandler {
             });
   }
 
-  private CompletionStage<Void> admit(
+  private CompletionStage<Void> enroll(
       PublicKey joiner, JoinStatement statement, JoinRequest request) {
     Status status = nonces.consume(statement.getNonce().toByteArray());
     if (!status.isOk()) {
@@ -174,16 +174,16 @@ public final class JoinHandler {
     return EnrollmentKind.NODE.key(NodeId.ofPublicKey(joiner.getEncoded()));
   }
 
-  private static boolean isAdmitted(PolicySnapshot policy, PublicKey joiner) {
+  private static boolean isEnrolled(PolicySnapshot policy, PublicKey joiner) {
     return policy.resources().containsKey(keyOf(joiner));
   }
 
   /** A leaf that lacks far nodes asks a voter, because the joiner may be at another leaf. */
-  private CompletionStage<Boolean> findAdmission(PublicKey joiner) {
+  private CompletionStage<Boolean> findEnrollment(PublicKey joiner) {
     PolicySnapshot own = store.snapshot();
-    return own.lacksFarNodes() && !isAdmitted(own, joiner)
-        ? store.snapshotWith(keyOf(joiner)).thenApply(policy -> isAdmitted(policy, joiner))
-        : CompletableFuture.completedFuture(isAdmitted(own, joiner));
+    return own.lacksFarNodes() && !isEnrolled(own, joiner)
+        ? store.snapshotWith(keyOf(joiner)).thenApply(policy -> isEnrolled(policy, joiner))
+        : CompletableFuture.completedFuture(isEnrolled(own, joiner));
   }
 
   /** Returns the request's token from policy, after verifying its signature. */
@@ -197,11 +197,11 @@ public final class JoinHandler {
 
   private CompletionStage<Void> attempt(
       PublicKey joiner, JoinStatement statement, JoinRequest request, int left) {
-    // A joiner that is admitted is retrying after a lost response.
-    return findAdmission(joiner)
+    // A joiner that is enrolled is retrying after a lost response.
+    return findEnrollment(joiner)
         .thenCompose(
-            admitted ->
-                admitted
+            enrolled ->
+                enrolled
                     ? CompletableFuture.completedFuture(null)
                     : withToken(
                         request,

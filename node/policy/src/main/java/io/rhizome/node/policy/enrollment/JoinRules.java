@@ -31,7 +31,7 @@ public final class JoinRules {
     Proof proof = proposal.proof();
     ResourceKey tokenKey = EnrollmentKind.TOKEN.key(proof.subject());
     TokenBody token = token(policy, tokenKey);
-    requireAdmits(token, proposal, mesh);
+    requireEnrolls(token, proposal, mesh);
     Change node = nodeOf(proposal);
     Resource enrolled = policy.resources().get(node.key());
     if (enrolled != null && enrolled.body().equals(node.body())) {
@@ -48,7 +48,7 @@ public final class JoinRules {
    * stated and as the token allows. Needs no clock and no policy, and ignores the token's uses.
    * Throws {@link IllegalArgumentException} if the statement or the entry is damaged.
    */
-  public static void requireAdmits(TokenBody token, Proposal join, String mesh)
+  public static void requireEnrolls(TokenBody token, Proposal join, String mesh)
       throws PolicyException {
     Proof proof = join.proof();
     requireSigned(token, proof.statement().toArray(), proof.signature().toArray());

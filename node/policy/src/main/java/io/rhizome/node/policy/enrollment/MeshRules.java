@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * proof      may
  * OPERATOR   make any valid change, except removing the last operator or node
- * delegated  the same until it expires, except changing operators or admitting a node itself
- * TOKEN      admit one node, consuming one use: see {@link JoinRules}
+ * delegated  the same until it expires, except changing operators or enrolling a node itself
+ * TOKEN      enroll one node, consuming one use: see {@link JoinRules}
  * NODE       bootstrap the mesh once, exactly as the initial nodes' files specify;
  *            leave, or replace its own key: see {@link SuccessionRules}
  * </pre>

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  * releases and bundles. It needs no clock and does no IO. Immutable.
  *
  * <ol>
- *   <li>A key is an operator if policy has it, or if a signature that counts has admitted it, and
+ *   <li>A key is an operator if policy has it, or if a signature that counts has enrolled it, and
  *       it is not revoked.
  *   <li>An operator's signature counts.
- *   <li>A revoked key's signature counts only for what its {@link Handover} keeps, and only if the
- *       heir's signature counts for the same thing.
+ *   <li>A revoked key's signature counts only for what its {@link SignatureHandover} keeps, and
+ *       only if the heir's signature counts for the same thing.
  * </ol>
  *
  * <p>Example: a signs a model, and b replaces a and keeps it. If b leaks, and c replaces b without
@@ -47,7 +47,7 @@ public record OperatorTrust(PolicyImage policy) {
   /**
    * Whether the heir signed a handover. A node asks for each chunk of a model that it passes on.
    */
-  private static final Cache<Handover, Boolean> SIGNED =
+  private static final Cache<SignatureHandover, Boolean> SIGNED =
       CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(64).build();
 
   public static OperatorTrust of(PolicySnapshot policy) {
@@ -68,7 +68,7 @@ public record OperatorTrust(PolicyImage policy) {
   }
 
   /** Returns the handover of a revoked operator, unverified. */
-  public Optional<Handover> handoverOf(NodeId id) {
+  public Optional<SignatureHandover> handoverOf(NodeId id) {
     return find(EnrollmentKind.REVOKED, id.toString())
         .map(revoked -> RevokedBody.parse(revoked.key(), revoked.body()).handover())
         .filter(handover -> handover.revoked().equals(id));
@@ -78,7 +78,7 @@ public record OperatorTrust(PolicyImage policy) {
   public Optional<PublicKey> keyOf(NodeId id) {
     return find(EnrollmentKind.OPERATOR, id.toString())
         .map(entry -> EntryBody.parse(entry.key(), entry.body()).key())
-        .or(() -> handoverOf(id).map(Handover::key));
+        .or(() -> handoverOf(id).map(SignatureHandover::key));
   }
 
   /** Returns whether a key's signature of a subject would count. */
@@ -86,7 +86,7 @@ public record OperatorTrust(PolicyImage policy) {
     Set<NodeId> visited = new HashSet<>();
     NodeId next = signer;
     while (!isOperator(next.toString())) {
-      Optional<Handover> handover =
+      Optional<SignatureHandover> handover =
           handoverOf(next).filter(each -> each.kept().contains(subject)).filter(this::isSigned);
       if (handover.isEmpty() || !visited.add(next)) {
         return false;
@@ -96,7 +96,7 @@ public record OperatorTrust(PolicyImage policy) {
     return true;
   }
 
-  private boolean isSigned(Handover handover) {
+  private boolean isSigned(SignatureHandover handover) {
     return keyOf(handover.heir())
         .filter(
             key ->
@@ -119,7 +119,7 @@ public record OperatorTrust(PolicyImage policy) {
   public boolean accepts(EpochStatement epoch) {
     return accepts(
         epoch.operator(),
-        Handover.subjectOf(epoch),
+        SignatureHandover.subjectOf(epoch),
         epoch.signedBytes().toArray(),
         epoch.signature().toArray());
   }
@@ -128,22 +128,24 @@ public record OperatorTrust(PolicyImage policy) {
   public boolean accepts(Origin origin) {
     Proof proof = origin.proposal().proof();
     return proof.by() == Proof.By.OPERATOR
-        && withAdmissions(origin.grant()).isOperator(proof.subject());
+        && withEnrollments(origin.grant()).isOperator(proof.subject());
   }
 
-  /** Learns the operators that an origin and its grants admit, as far as their signatures count. */
-  public OperatorTrust withAdmissions(@Nullable Origin origin) {
+  /**
+   * Learns the operators that an origin and its grants enroll, as far as their signatures count.
+   */
+  public OperatorTrust withEnrollments(@Nullable Origin origin) {
     if (origin == null || origin.proposal().proof().by() != Proof.By.OPERATOR) {
       return this;
     }
-    OperatorTrust trust = withAdmissions(origin.grant());
+    OperatorTrust trust = withEnrollments(origin.grant());
     NodeId signer = NodeId.parse(origin.proposal().proof().subject());
     for (Change change : changesOfOperators(origin)) {
       String id = change.key().name();
       if (!trust.isOperator(id)
           && !trust.isRevoked(id)
-          && isAdmission(change)
-          && trust.counts(signer, Handover.subjectOf(NodeId.parse(id)))) {
+          && isEnrollment(change)
+          && trust.counts(signer, SignatureHandover.subjectOf(NodeId.parse(id)))) {
         trust = trust.with(change.key(), change.body(), origin);
       }
     }
@@ -151,7 +153,7 @@ public record OperatorTrust(PolicyImage policy) {
   }
 
   /** No leader may have seen the proposal, so its body may be anything. */
-  private static boolean isAdmission(Change change) {
+  private static boolean isEnrollment(Change change) {
     try {
       return change.body() != null
           && EnrollmentJson.isName(EntryBody.parse(change.key(), change.body()).name());
@@ -160,9 +162,9 @@ public record OperatorTrust(PolicyImage policy) {
     }
   }
 
-  /** Learns an origin's admissions, and then its revocations of operators if its signer is one. */
+  /** Learns an origin's enrollments, and then its revocations of operators if its signer is one. */
   public OperatorTrust after(Origin origin) {
-    OperatorTrust trust = withAdmissions(origin);
+    OperatorTrust trust = withEnrollments(origin);
     if (!trust.accepts(origin)) {
       return trust;
     }
@@ -184,14 +186,15 @@ public record OperatorTrust(PolicyImage policy) {
   }
 
   /**
-   * Forgets the learned operators that a revocation does not know: a thief may have admitted them.
+   * Forgets the learned operators that a revocation does not know: a thief may have enrolled them.
    */
   private OperatorTrust withoutStrangers(NodeId revoked, Origin revocation) {
-    Set<Digest> kept = handoverOf(revoked).<Set<Digest>>map(Handover::kept).orElse(Set.of());
+    Set<Digest> kept =
+        handoverOf(revoked).<Set<Digest>>map(SignatureHandover::kept).orElse(Set.of());
     OperatorTrust trust = this;
     for (Resource entry : policy.snapshot().list(EnrollmentKind.OPERATOR.text()).values()) {
       if (entry.version() > policy.snapshot().version()
-          && !kept.contains(Handover.subjectOf(NodeId.parse(entry.key().name())))
+          && !kept.contains(SignatureHandover.subjectOf(NodeId.parse(entry.key().name())))
           && revocation.chain().stream().allMatch(link -> link.change(entry.key()).isEmpty())) {
         trust = trust.with(entry.key(), null, null);
       }
@@ -199,7 +202,7 @@ public record OperatorTrust(PolicyImage policy) {
     return trust;
   }
 
-  /** Returns the admissions and deletions of operators in an origin's own proposal. */
+  /** Returns the enrollments and deletions of operators in an origin's own proposal. */
   public static List<Change> changesOfOperators(Origin origin) {
     return origin.proposal().changes().stream()
         .filter(change -> change.key().kind().equals(EnrollmentKind.OPERATOR.text()))

@@ -108,9 +108,9 @@ public final class PolicyEnrolledMembers implements EnrolledMembers, EnrollmentS
     }
   }
 
-  /** Replaces the admissions that were learned from peers. The caller has verified them. */
-  public synchronized void setLearned(List<Resource> admissions) {
-    Enrollments next = current.withLearned(admissions);
+  /** Replaces the enrollments that were learned from peers. The caller has verified them. */
+  public synchronized void setLearned(List<Resource> entries) {
+    Enrollments next = current.withLearned(entries);
     if (next.policy().lacksFarNodes()) {
       publish(next);
     } else {

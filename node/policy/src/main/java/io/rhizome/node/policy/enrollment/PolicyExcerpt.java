@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * empty. The body of {@link PolicySnapshot#EXCERPT} names the CA of the newest certificate that was
  * left out.
  *
- * <p>All admissions stay, unless the mesh is protected; see {@link ExcerptIndex}.
+ * <p>All enrollments stay, unless the mesh is protected; see {@link ExcerptIndex}.
  */
 public record PolicyExcerpt(NodeId node) {
   /** Returns whether an excerpt may lack resources of a kind. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason a human-readable reason
  * @param handover the signatures of a revoked operator that stay valid; null if none do
  */
-public record RevokedBody(String name, String reason, @Nullable Handover handover) {
+public record RevokedBody(String name, String reason, @Nullable SignatureHandover handover) {
   /** The reason that {@code rhizome node retire} gives. */
   public static final String RETIRED = "retired";
 
@@ -40,11 +40,11 @@ public record RevokedBody(String name, String reason, @Nullable Handover handove
     this(name, reason, null);
   }
 
-  public RevokedBody with(@Nullable Handover next) {
+  public RevokedBody with(@Nullable SignatureHandover next) {
     return new RevokedBody(name, reason, next);
   }
 
-  /** Uses the display name if it is valid in policy, otherwise the admitted name. */
+  /** Uses the display name if it is valid in policy, otherwise the enrolled name. */
   public static RevokedBody of(String shown, String enrolled, String reason) {
     return new RevokedBody(EnrollmentJson.isName(shown) ? shown : enrolled, reason);
   }
@@ -82,6 +82,6 @@ public record RevokedBody(String name, String reason, @Nullable Handover handove
     return new RevokedBody(
         json.path("name").asText(),
         json.path("reason").asText(),
-        Handover.read(json.path("handover")));
+        SignatureHandover.read(json.path("handover")));
   }
 }

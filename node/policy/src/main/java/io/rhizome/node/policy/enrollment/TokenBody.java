@@ -85,7 +85,7 @@ public record TokenBody(
     if (rights.equals(NodeRights.ALL)) {
       body.put("uses", uses);
     } else {
-      // Release 0.4 would admit a node with all rights, so it must find the token used up.
+      // Release 0.4 would enroll a node with all rights, so it must find the token used up.
       RightsJson.write(rights, body).put("uses", uses);
       body.put("uses", 0);
     }

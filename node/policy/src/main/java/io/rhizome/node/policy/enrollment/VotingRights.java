@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Decides whom this node accepts as a voter. Only the admissions and the epoch count, which
- * operators sign, and no word of a leader or a warrant. Thread-safe; does not block.
+ * Decides whom this node accepts as a voter. Only the enrollments and the epoch count, which
+ * operators sign, and no word of a leader or a signed list. Thread-safe; does not block.
  *
  * <p>An operator's recovery may name a node without the right, because no other may be left to
- * grant it. That node is accepted until its admission is next written.
+ * grant it. That node is accepted until its enrollment is next written.
  */
 public record VotingRights(
     Supplier<Enrollments> enrollments, Supplier<Optional<EpochStatement>> epoch) {
@@ -23,12 +23,12 @@ public record VotingRights(
     if (now.rights(node).vote() != Vote.NO) {
       return true;
     }
-    Resource admission = now.policy().resources().get(EnrollmentKind.NODE.key(node));
-    return admission != null
+    Resource enrollment = now.policy().resources().get(EnrollmentKind.NODE.key(node));
+    return enrollment != null
         && epoch
             .get()
             .filter(order -> order.node().equals(node))
-            .filter(order -> admission.version() < order.number() * EpochStatement.VERSIONS)
+            .filter(order -> enrollment.version() < order.number() * EpochStatement.VERSIONS)
             .isPresent();
   }
 

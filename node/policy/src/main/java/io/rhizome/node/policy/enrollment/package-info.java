@@ -4,7 +4,7 @@
  * Revoked}, {@code MeshKey}, {@code Founding} and {@code Protection}, and the rules for changing
  * them. Start at {@link io.rhizome.node.policy.enrollment.MeshRules}, which voters apply to
  * proposals. {@link io.rhizome.node.policy.enrollment.Enrollments} derives the members from policy,
- * and {@link io.rhizome.node.policy.enrollment.JoinHandler} admits new nodes.
+ * and {@link io.rhizome.node.policy.enrollment.JoinHandler} enrolls new nodes.
  *
  * <p>Depends on the policy port and on keys, but not on connections.
  */

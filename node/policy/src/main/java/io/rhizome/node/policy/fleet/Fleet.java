@@ -125,7 +125,7 @@ final class Fleet {
                 .formatted(field, pattern, hint(pattern, namesLike("*").toList())));
   }
 
-  /** Warns of a site at which no node is admitted. */
+  /** Warns of a site at which no node is enrolled. */
   Stream<String> unknownSite(String field, String site) {
     return unknown(field + ": no node is at the site", site, nodes.stream().map(FleetNode::site));
   }
@@ -138,7 +138,7 @@ final class Fleet {
         : unknownSite(field, pattern);
   }
 
-  /** Warns of a region in which no node is admitted. */
+  /** Warns of a region in which no node is enrolled. */
   Stream<String> unknownRegion(String field, String region) {
     return unknown(
         field + ": no node is in the region", region, places().map(place -> place.region()));

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * An admitted node.
+ * An enrolled node.
  *
  * @param present false if the node is away
  * @param models the versions that the node holds, or held when it was last seen

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 
 /**
  * Finds the sites of the waves of a rollout or an upgrade. All nodes find the same, because only
- * the sites that were admitted before the document was written count. Later ones belong to the last
+ * the sites that were enrolled before the document was written count. Later ones belong to the last
  * wave.
  *
  * <p>Example: of 200 ships, the shares 5 and 25 select 10 and 40 more. A hash of the model's and
@@ -47,22 +47,22 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
     return of(
         key.kind().equals(Kind.UPGRADE.text()) ? Release.NAME : key.name(),
         CanonicalJson.read(document.body()).path("waves"),
-        Suppliers.memoize(() -> SitePatterns.admittedSites(policy, document.version())),
+        Suppliers.memoize(() -> SitePatterns.enrolledSites(policy, document.version())),
         FleetSummary.in(policy).waveEnds().getOrDefault(key.toString(), List.of()));
   }
 
-  /** Reads {@code spec.waves}. Calls {@code admitted} only for a share or a pattern. */
-  public static WaveSites of(String model, JsonNode spec, Supplier<Set<String>> admitted) {
-    return of(model, spec, admitted, List.of());
+  /** Reads {@code spec.waves}. Calls {@code enrolled} only for a share or a pattern. */
+  public static WaveSites of(String model, JsonNode spec, Supplier<Set<String>> enrolled) {
+    return of(model, spec, enrolled, List.of());
   }
 
   /**
    * Reads the waves from some of the sites.
    *
-   * @param ends the {@link #ends} that all sites give; empty if {@code admitted} has them all
+   * @param ends the {@link #ends} that all sites give; empty if {@code enrolled} has them all
    */
   static WaveSites of(
-      String model, JsonNode spec, Supplier<Set<String>> admitted, List<String> ends) {
+      String model, JsonNode spec, Supplier<Set<String>> enrolled, List<String> ends) {
     WaveSites found = new WaveSites(new ArrayList<>(), new TreeSet<>());
     // A site that a wave names is in no other.
     Set<String> named = new HashSet<>();
@@ -78,7 +78,7 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
       }
       if (wave.has("share") || sites.size() < entries.size()) {
         found.selected.add(found.waves.size());
-        Set<String> known = new HashSet<>(admitted.get());
+        Set<String> known = new HashSet<>(enrolled.get());
         ends.stream().filter(end -> !end.isEmpty()).forEach(known::add);
         List<String> matching = matching(model, entries, known);
         if (found.waves.size() < ends.size()) {
@@ -130,9 +130,9 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
     return wave.path("sites").valueStream().map(JsonNode::asText).toList();
   }
 
-  private static List<String> matching(String model, List<String> entries, Set<String> admitted) {
+  private static List<String> matching(String model, List<String> entries, Set<String> enrolled) {
     List<Pattern> patterns = entries.stream().map(Glob::compile).toList();
-    return admitted.stream()
+    return enrolled.stream()
         .filter(
             site ->
                 patterns.isEmpty()

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * copy believes only a voter that is in contact with a majority.
  *
  * <p>The voter may send an {@linkplain PolicySnapshot#isExcerpt excerpt}. The store then appends
- * changes to its copy, and gets the rest from {@link WithheldPolicy} if a reader asks for it.
+ * changes to its copy, and gets the rest from {@link FullPolicyFetcher} if a reader asks for it.
  * Versions that are {@linkplain PolicyRecord#blank blank} cause no write.
  */
 public final class FollowerPolicyStore implements PolicyStore {
@@ -67,7 +67,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   /** Null for a store {@link #inMemory}. */
   private final @Nullable ImageFile file;
 
-  private final WithheldPolicy withheld;
+  private final FullPolicyFetcher withheld;
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoTime;
   private final VerifiedMachine machine;
@@ -124,7 +124,7 @@ public final class FollowerPolicyStore implements PolicyStore {
       RandomGenerator random) {
     this.source = source;
     this.withheld =
-        new WithheldPolicy(
+        new FullPolicyFetcher(
             source,
             known -> inMemory(source, known, PolicyImage.EMPTY, thread, nanoTime, random),
             thread);
@@ -576,7 +576,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   @Override
   public CompletionStage<Long> propose(Proposal proposal) {
-    return VoterRound.propose(source, proposal, voters, thread)
+    return ProposalForwarder.propose(source, proposal, voters, thread)
         .thenApplyAsync(this::onCommitted, this::post);
   }
 

@@ -115,7 +115,7 @@ final class VerifiedMachine {
     requireDigest(voter, next, digest);
   }
 
-  /** Compares the state with a voter's. A leaf also learns so that it needs other admissions. */
+  /** Compares the state with a voter's. A leaf also learns so that it needs other enrollments. */
   void onDigest(NodeId voter, Bytes digest) throws PolicyException {
     requireDigest(voter, image, digest);
   }

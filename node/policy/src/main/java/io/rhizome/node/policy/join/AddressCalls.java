@@ -33,7 +33,7 @@ import javax.net.ssl.SSLSession;
 public final class AddressCalls {
   static final Duration CALL_TIME = Duration.ofSeconds(15);
 
-  /** Holds the admissions of the largest mesh. */
+  /** Holds the enrollments of the largest mesh. */
   static final int MAX_MESSAGE_BYTES = PolicyLimits.MAX_IMAGE_BYTES;
 
   /** The link to an address is unknown, so the time-outs suit a satellite's. */

@@ -66,7 +66,7 @@ public final class EnrollmentsWriter {
   private void write() {
     Enrollments next = newest.get();
     if (!failed && next.policy().equals(saved.policy())) {
-      saved = next; // Learned admissions are not saved.
+      saved = next; // Learned enrollments are not saved.
       return;
     }
     if (!failed && mayLag.test(saved) && next.onlyAddsNodesTo(saved)) {

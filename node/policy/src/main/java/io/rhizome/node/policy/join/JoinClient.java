@@ -28,7 +28,7 @@ import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.enrollment.JoinText;
 import io.rhizome.node.policy.enrollment.TokenKey;
-import io.rhizome.node.policy.origins.AdmissionExchange;
+import io.rhizome.node.policy.origins.EnrollmentExchange;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.protocol.previous.PreviousMessages;
@@ -68,7 +68,7 @@ public final class JoinClient {
   private final Tunnels tunnels;
   private final NodeRuntime runtime;
 
-  /** The answer of the seed that admitted the node. */
+  /** The answer of the seed that enrolled the node. */
   public record Joined(Endpoint seed, JoinResponse response) {}
 
   /** A rejection that every seed would repeat. */
@@ -170,7 +170,7 @@ public final class JoinClient {
   /** Treats a seed that answers with false members like one that fails. */
   private void requireSigned(JoinResponse response) {
     try {
-      AdmissionExchange.checkAtJoin(token, response);
+      EnrollmentExchange.checkAtJoin(token, response);
     } catch (PolicyException e) {
       throw Status.DATA_LOSS
           .withDescription(

@@ -36,7 +36,7 @@ import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
- * Admits new nodes, names the voters to admitted ones, and tells revoked ones why. Callers are
+ * Enrolls new nodes, names the voters to enrolled ones, and tells revoked ones why. Callers are
  * identified by TLS, never by message fields. Does not block.
  */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
@@ -81,7 +81,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       observer.onError(Status.UNAUTHENTICATED.withDescription(e.getMessage()).asRuntimeException());
       return;
     }
-    // Policy may still admit this key, and the answer would then give it the mesh key.
+    // Policy may still enroll this key, and the answer would then give it the mesh key.
     RevokedBody revoked =
         enrolled.current().revoked(NodeId.ofPublicKey(joiner.getEncoded())).orElse(null);
     if (revoked != null) {
@@ -94,13 +94,13 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             .join(joiner, request)
             .thenCompose(
                 joined ->
-                    voters.admissions().encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded())))
+                    voters.enrollments().encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded())))
             .whenComplete(
-                (admissions, failure) -> {
+                (enrollments, failure) -> {
                   if (failure != null) {
                     observer.onError(status(failure));
                   } else {
-                    observer.onNext(joinResponse(admissions));
+                    observer.onNext(joinResponse(enrollments));
                     observer.onCompleted();
                   }
                 });
@@ -118,13 +118,13 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
   }
 
-  private JoinResponse joinResponse(byte[] admissions) {
+  private JoinResponse joinResponse(byte[] enrollments) {
     JoinResponse.Builder joinResponse =
         PreviousMessages.joinResponse()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
             .setAllowsUpgrades(allowsUpgrades)
-            .setAdmissions(ByteString.copyFrom(admissions));
+            .setEnrollments(ByteString.copyFrom(enrollments));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
     return joinResponse.build();
   }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks any admitted node at given addresses whether this node is revoked. The call {@code
+ * Asks any enrolled node at given addresses whether this node is revoked. The call {@code
  * GetMeshKey} then fails with the reason. Thread-safe; does not block.
  */
 public final class RevocationClient {

@@ -12,7 +12,7 @@ import io.rhizome.mesh.v1.FindVotersRequest;
 import io.rhizome.mesh.v1.FindVotersResponse;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
-import io.rhizome.mesh.v1.VoterWarrants;
+import io.rhizome.mesh.v1.SignedVoterListSet;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.runtime.SlowingSchedule;
 import io.rhizome.node.base.storage.NodeFiles;
@@ -23,7 +23,7 @@ import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.enrollment.VotingRights;
-import io.rhizome.node.policy.origins.AdmissionExchange;
+import io.rhizome.node.policy.origins.EnrollmentExchange;
 import io.rhizome.node.policy.revocations.Revocations;
 import io.rhizome.node.protocol.previous.PreviousMessages;
 import io.rhizome.store.state.StateDirectory;
@@ -44,10 +44,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Lets a node find the present voters, also if it knows none of them as a member.
  *
- * <p>While policy is confirmed, the node collects its voters' {@link Warrants} after each change of
- * them. While it is overdue, the node asks any member and any lead for theirs. It believes the
- * voters that warrants lead to, and takes the admissions from one of them, so that it can talk to
- * them all.
+ * <p>While policy is confirmed, the node collects its voters' {@link SignedVoterLists} after each
+ * change of them. While it is overdue, the node asks any member and any lead for theirs. It
+ * believes the voters that signed lists lead to, and takes the enrollments from one of them, so
+ * that it can talk to them all.
  *
  * <p>Voters that return after a recovery confirm each other's outdated policy, and may not know the
  * present members. So a leader also exchanges epochs with the addresses of absent members.
@@ -56,8 +56,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class VoterSearch {
   private static final Logger log = LoggerFactory.getLogger(VoterSearch.class);
-  private static final StateFormat<VoterWarrants> FILE =
-      StateFormat.fetched(NodeFiles.codecOf(VoterWarrants.parser()));
+  private static final StateFormat<SignedVoterListSet> FILE =
+      StateFormat.fetched(NodeFiles.codecOf(SignedVoterListSet.parser()));
 
   /** Longer than an election, and than a follower takes to find a voter that it knows. */
   private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -74,13 +74,13 @@ public final class VoterSearch {
 
   private final Identity self;
   private final PolicyEnrolledMembers enrolled;
-  private final AdmissionExchange admissions;
+  private final EnrollmentExchange enrollments;
   private final Epochs epochs;
   private final Revocations revocations;
   private final VotingRights rights;
   private final Ports ports;
-  private final StateFile<VoterWarrants> file;
-  private final Warrants warrants;
+  private final StateFile<SignedVoterListSet> file;
+  private final SignedVoterLists voterLists;
   private final BackgroundTask saving;
   private final SlowingSchedule collecting = new SlowingSchedule();
   private final SlowingSchedule proving = new SlowingSchedule();
@@ -88,7 +88,7 @@ public final class VoterSearch {
   /** The believed voters that this node's store does not know. */
   private final Set<NodeId> found = new TreeSet<>();
 
-  private volatile VoterWarrants saved;
+  private volatile SignedVoterListSet saved;
   private List<NodeId> voters = List.of();
   private List<NodeId> formerVoters = List.of();
   private long nextNanos;
@@ -116,12 +116,12 @@ public final class VoterSearch {
       Consumer<String> revoked,
       Executor blocking) {}
 
-  /** Reads the stored warrants. Blocks on disk. */
+  /** Reads the stored signed lists. Blocks on disk. */
   public VoterSearch(
       Identity self,
       String mesh,
       PolicyEnrolledMembers enrolled,
-      AdmissionExchange admissions,
+      EnrollmentExchange enrollments,
       Epochs epochs,
       Revocations revocations,
       StateDirectory state,
@@ -129,14 +129,14 @@ public final class VoterSearch {
       long nowNanos) {
     this.self = self;
     this.enrolled = enrolled;
-    this.admissions = admissions;
+    this.enrollments = enrollments;
     this.epochs = epochs;
     this.revocations = revocations;
     rights = new VotingRights(enrolled::current, epochs::current);
     this.ports = ports;
     file = state.in("policy").file("warrants", FILE);
-    saved = file.read().orElse(VoterWarrants.getDefaultInstance());
-    warrants = new Warrants(mesh, epochs::label, saved);
+    saved = file.read().orElse(SignedVoterListSet.getDefaultInstance());
+    voterLists = new SignedVoterLists(mesh, epochs::label, saved);
     saving = new BackgroundTask(ports.blocking(), this::save);
     nextNanos = nowNanos + OVERDUE_NANOS;
   }
@@ -161,7 +161,7 @@ public final class VoterSearch {
         ports.referral().accept(usable);
       }
     }
-    if (!warrants.all().equals(saved)) {
+    if (!voterLists.all().equals(saved)) {
       saving.start();
     }
   }
@@ -172,7 +172,7 @@ public final class VoterSearch {
       voters = now;
       collecting.restart();
     }
-    warrants.sign(self, now);
+    voterLists.sign(self, now);
     if (!collecting.isDue(nowNanos)) {
       return;
     }
@@ -180,7 +180,8 @@ public final class VoterSearch {
     Set<NodeId> expected = new TreeSet<>(now);
     Stream.concat(now.stream(), formerVoters.stream())
         .distinct()
-        .filter(voter -> !voter.equals(self.nodeId()) && !warrants.namedBy(voter).equals(expected))
+        .filter(
+            voter -> !voter.equals(self.nodeId()) && !voterLists.namedBy(voter).equals(expected))
         .forEach(voter -> askMember(voter, false));
   }
 
@@ -237,38 +238,39 @@ public final class VoterSearch {
         .toList();
   }
 
-  private FindVotersRequest request(boolean withAdmissions) {
+  private FindVotersRequest request(boolean withEnrollments) {
     return PreviousMessages.findVotersRequest()
         .setEpoch(epoch())
-        .setAdmissionsAfter(withAdmissions ? Math.max(1, enrolled.current().policy().version()) : 0)
+        .setEnrollmentsAfter(
+            withEnrollments ? Math.max(1, enrolled.current().policy().version()) : 0)
         .build();
   }
 
-  private void askMember(NodeId member, boolean withAdmissions) {
+  private void askMember(NodeId member, boolean withEnrollments) {
     CallOptions options =
         PeerCalls.within(AddressCalls.CALL_TIME)
             .withMaxInboundMessageSize(AddressCalls.MAX_MESSAGE_BYTES);
     handle(
         ports
             .members()
-            .call(member, JoinServiceGrpc.getFindVotersMethod(), request(withAdmissions), options)
+            .call(member, JoinServiceGrpc.getFindVotersMethod(), request(withEnrollments), options)
             .thenApply(answer -> new AddressCalls.Answer<>(member, answer)),
-        withAdmissions);
+        withEnrollments);
   }
 
-  private void askAt(Endpoint address, boolean withAdmissions) {
+  private void askAt(Endpoint address, boolean withEnrollments) {
     handle(
         ports
             .addresses()
-            .call(address, JoinServiceGrpc.getFindVotersMethod(), request(withAdmissions)),
-        withAdmissions);
+            .call(address, JoinServiceGrpc.getFindVotersMethod(), request(withEnrollments)),
+        withEnrollments);
   }
 
   private void handle(
-      CompletableFuture<AddressCalls.Answer<FindVotersResponse>> call, boolean withAdmissions) {
+      CompletableFuture<AddressCalls.Answer<FindVotersResponse>> call, boolean withEnrollments) {
     var unused =
         call.thenAcceptAsync(
-                answer -> onAnswer(answer.peer(), answer.message(), withAdmissions),
+                answer -> onAnswer(answer.peer(), answer.message(), withEnrollments),
                 ports.blocking())
             .exceptionally(
                 failure -> {
@@ -278,11 +280,11 @@ public final class VoterSearch {
                 });
   }
 
-  private void onAnswer(NodeId peer, FindVotersResponse answer, boolean withAdmissions) {
+  private void onAnswer(NodeId peer, FindVotersResponse answer, boolean withEnrollments) {
     Epochs.Standing standing =
         epochs.learnEpoch(
             answer.getEpoch().toByteArray(),
-            epoch -> admissions.proves(answer.getOperators().toByteArray(), epoch));
+            epoch -> enrollments.proves(answer.getOperators().toByteArray(), epoch));
     if (!answer.getRevocation().isEmpty() && enrolled.current().isProtected()) {
       revocations
           .verifyReport(self.nodeId(), answer.getSignedRevocation().toByteArray())
@@ -298,11 +300,11 @@ public final class VoterSearch {
         status.voters().contains(peer) && known.isNode(peer) && rights.accepts(peer);
     boolean took = true;
     while (took) {
-      // A voter also passes on the warrants of its predecessors, which other nodes may need.
+      // A voter also passes on the signed lists of its predecessors, which other nodes may need.
       Set<NodeId> trusted = trusted(status, known);
       took =
-          warrants.merge(
-              answer.getWarrants(),
+          voterLists.merge(
+              answer.getVoterLists(),
               signer -> fromVoter || (trusted.contains(signer) && known.revoked(signer).isEmpty()));
     }
     if (status.overdueNanos() < OVERDUE_NANOS) {
@@ -316,17 +318,18 @@ public final class VoterSearch {
     boolean believed =
         (trusted.contains(peer) && known.revoked(peer).isEmpty())
             || (known.isNode(peer) && hasLostTrail(status, known));
-    if (believed && !answer.getAdmissions().isEmpty()) {
-      // The admissions may end the votes of all known voters. After a restart, only warrants lead
+    if (believed && !answer.getEnrollments().isEmpty()) {
+      // The enrollments may end the votes of all known voters. After a restart, only signed lists
+      // lead
       // on.
       save();
-      admissions.adopt(peer, answer.getAdmissions().toByteArray());
+      enrollments.adopt(peer, answer.getEnrollments().toByteArray());
     }
     for (JoinSeed named : answer.getVotersList().stream().limit(MAX_VOTERS).toList()) {
       NodeId voter = NodeId.of(named.getNode().toByteArray());
       if ((believed || trusted.contains(voter)) && enrolled.current().revoked(voter).isEmpty()) {
         onFound(voter);
-        if (!withAdmissions && !enrolled.isNode(voter)) {
+        if (!withEnrollments && !enrolled.isNode(voter)) {
           if (believed && enrolled.isNode(peer)) {
             askMember(peer, true);
           }
@@ -339,7 +342,7 @@ public final class VoterSearch {
   }
 
   /**
-   * Returns whether a voter's revocation has come before its last warrant, which this node then
+   * Returns whether a voter's revocation has come before its last signed list, which this node then
    * refuses. Any member may name the voters instead, because their policy is verified.
    */
   private static boolean hasLostTrail(PolicyStatus status, Enrollments known) {
@@ -348,7 +351,7 @@ public final class VoterSearch {
   }
 
   private Set<NodeId> trusted(PolicyStatus status, Enrollments known) {
-    return warrants.trusted(
+    return voterLists.trusted(
         status.voters(), known::isNode, id -> known.revoked(id).isPresent(), rights::accepts);
   }
 
@@ -375,8 +378,8 @@ public final class VoterSearch {
         .build();
   }
 
-  AdmissionExchange admissions() {
-    return admissions;
+  EnrollmentExchange enrollments() {
+    return enrollments;
   }
 
   /** The newest epoch, encoded; empty before the first recovery. */
@@ -384,19 +387,19 @@ public final class VoterSearch {
     return ByteString.copyFrom(epochs.encoded());
   }
 
-  /** Answers an admitted node. */
+  /** Answers an enrolled node. */
   FindVotersResponse answer(NodeId caller, FindVotersRequest request) {
     if (!request.getEpoch().equals(epoch())) {
       ports.blocking().execute(() -> epochs.learnEpoch(request.getEpoch().toByteArray()));
     }
     PolicyStatus status = ports.status().get();
     if (status.overdueNanos() < OVERDUE_NANOS) {
-      warrants.sign(self, status.voters());
+      voterLists.sign(self, status.voters());
     }
     FindVotersResponse.Builder answer =
-        FindVotersResponse.newBuilder().setWarrants(warrants.all()).setEpoch(epoch());
+        FindVotersResponse.newBuilder().setVoterLists(voterLists.all()).setEpoch(epoch());
     if (!epoch().isEmpty() && !request.getEpoch().equals(epoch())) {
-      answer.setOperators(ByteString.copyFrom(admissions.encodeOperators()));
+      answer.setOperators(ByteString.copyFrom(enrollments.encodeOperators()));
     }
     MembershipView view = ports.membership().get();
     for (NodeId voter : status.voters()) {
@@ -407,15 +410,16 @@ public final class VoterSearch {
               view.member(voter).map(member -> member.state().mesh().toString()).orElse(""));
     }
     Enrollments now = enrolled.current();
-    if (request.getAdmissionsAfter() > 0 && now.policy().version() > request.getAdmissionsAfter()) {
-      answer.setAdmissions(ByteString.copyFrom(admissions.encode(caller)));
+    if (request.getEnrollmentsAfter() > 0
+        && now.policy().version() > request.getEnrollmentsAfter()) {
+      answer.setEnrollments(ByteString.copyFrom(enrollments.encode(caller)));
     }
     return answer.build();
   }
 
   private void save() {
     synchronized (file) {
-      VoterWarrants all = warrants.all();
+      SignedVoterListSet all = voterLists.all();
       if (!all.equals(saved)) {
         saved = all;
         file.writeEventually(all);

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON forms of policy on the REST API. Responses contain only the kinds that users declare, so
- * no tokens or admissions; API keys have a list of their own. Invalid input causes an {@link
+ * no tokens or enrollments; API keys have a list of their own. Invalid input causes an {@link
  * IllegalArgumentException}.
  */
 public final class PolicyJson {

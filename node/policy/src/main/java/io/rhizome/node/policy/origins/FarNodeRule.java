@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which admissions an excerpt may lack. No voter can take away one of the node's own site,
+ * Decides which enrollments an excerpt may lack. No voter can take away one of the node's own site,
  * or of a site that the signed {@code Site} documents cannot make a leaf. Whether there are enough
  * sites for a fleet is the voter's word, because the node may have missed their joins.
  *
@@ -34,8 +34,8 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
       new FarNodeRule(NodeId.of(new byte[NodeId.BYTES]), policy -> site -> false);
 
   /**
-   * Tests for the admissions that the held state may have left out, although they existed. Its
-   * documents cannot tell, because a site stops being a leaf before its admissions arrive. Every
+   * Tests for the enrollments that the held state may have left out, although they existed. Its
+   * documents cannot tell, because a site stops being a leaf before its enrollments arrive. Every
    * excerpt has those of its own site.
    */
   Predicate<ResourceKey> lackedBy(PolicyImage held, PolicyImage next) {
@@ -45,10 +45,10 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     String ownSite = ownSite(held);
     Supplier<Map<ResourceKey, Resource>> all = Suppliers.memoize(() -> withPredecessors(next));
     return key ->
-        isAdmission(key) && isAbsentOrAt(all.get().get(key), site -> !site.equals(ownSite));
+        isEnrollment(key) && isAbsentOrAt(all.get().get(key), site -> !site.equals(ownSite));
   }
 
-  /** Tests for the admissions that the next state may leave out. */
+  /** Tests for the enrollments that the next state may leave out. */
   Predicate<ResourceKey> droppedBy(PolicyImage held, PolicyImage next) {
     if (!next.snapshot().lacksFarNodes()) {
       return key -> false;
@@ -56,14 +56,14 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     Map<ResourceKey, Resource> before = held.snapshot().resources();
     Supplier<Predicate<String>> far = Suppliers.memoize(() -> findFarSites(held, next, before));
     return key ->
-        isAdmission(key)
+        isEnrollment(key)
             && isAbsentOrAt(
                 before.getOrDefault(key, next.snapshot().resources().get(key)),
                 site -> far.get().test(site));
   }
 
-  private static boolean isAbsentOrAt(@Nullable Resource admission, Predicate<String> sites) {
-    return admission == null || sites.test(SitePatterns.siteIn(admission.body()));
+  private static boolean isAbsentOrAt(@Nullable Resource enrollment, Predicate<String> sites) {
+    return enrollment == null || sites.test(SitePatterns.siteIn(enrollment.body()));
   }
 
   private String ownSite(PolicyImage held) {
@@ -71,11 +71,11 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     return own == null ? "" : SitePatterns.siteIn(own.body());
   }
 
-  private static boolean isAdmission(ResourceKey key) {
+  private static boolean isEnrollment(ResourceKey key) {
     return key.kind().equals(EnrollmentKind.NODE.text());
   }
 
-  /** A replaced key is judged by the admission on which its successor rests. */
+  /** A replaced key is judged by the enrollment on which its successor rests. */
   private static Map<ResourceKey, Resource> withPredecessors(PolicyImage policy) {
     Map<ResourceKey, Resource> all = new HashMap<>(policy.snapshot().resources());
     for (Origin origin : policy.origins().values()) {
@@ -91,11 +91,11 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     return all;
   }
 
-  /** Tests for other leaves, by the documents of one state and further admissions. */
+  /** Tests for other leaves, by the documents of one state and further enrollments. */
   Predicate<String> findFarSites(
       PolicyImage held, PolicyImage documents, Map<ResourceKey, Resource> others) {
     SortedMap<ResourceKey, Resource> all = new TreeMap<>(others);
-    all.keySet().removeIf(key -> !isAdmission(key));
+    all.keySet().removeIf(key -> !isEnrollment(key));
     documents.snapshot().resources().forEach((key, resource) -> all.putIfAbsent(key, resource));
     Predicate<String> isLeaf =
         leaves.apply(new PolicySnapshot(documents.snapshot().version(), all));

@@ -156,7 +156,7 @@ public final class MeshVerifier implements PolicyVerifier {
     }
     Origin origin = new Origin(proposal, grant);
     if (origin.chain().size() > PolicyLimits.MAX_ORIGIN_LINKS - RESERVED_LINKS
-        && proposal.changes().stream().anyMatch(MeshVerifier::admitsOperator)
+        && proposal.changes().stream().anyMatch(MeshVerifier::enrollsOperator)
         && !proposal.isEndorsement()) {
       throw new IllegalArgumentException(
           "this key is at the end of a chain of %d operators; add the new one with an earlier operator's key or the recovery code"
@@ -165,7 +165,7 @@ public final class MeshVerifier implements PolicyVerifier {
     return Optional.of(origin);
   }
 
-  private static boolean admitsOperator(Change change) {
+  private static boolean enrollsOperator(Change change) {
     return change.body() != null && change.key().kind().equals(EnrollmentKind.OPERATOR.text());
   }
 
@@ -208,27 +208,29 @@ public final class MeshVerifier implements PolicyVerifier {
     return new Side(image, key -> (excerpt && own.lacks(key)) || far.test(key));
   }
 
-  /** Tests for the other leaves of a policy, among them the sites of offered admissions. */
+  /** Tests for the other leaves of a policy, among them the sites of offered enrollments. */
   Predicate<String> findFarSites(PolicyImage held, PolicyImage offered) {
     return farNodes.findFarSites(held, held, offered.snapshot().resources());
   }
 
-  /** Returns the members of a policy with their origins, as {@link #checkAdmissions} takes them. */
-  public static PolicyImage admissionsOf(PolicyImage policy) {
-    return policy.select(MeshVerifier::isAdmission);
+  /**
+   * Returns the members of a policy with their origins, as {@link #checkEnrollments} takes them.
+   */
+  public static PolicyImage enrollmentsOf(PolicyImage policy) {
+    return policy.select(MeshVerifier::isEnrollment);
   }
 
-  private static boolean isAdmission(ResourceKey key) {
+  private static boolean isEnrollment(ResourceKey key) {
     return key.equals(PolicySnapshot.FLEET)
         || EnrollmentKind.of(key.kind()).filter(kind -> kind != EnrollmentKind.TOKEN).isPresent();
   }
 
   /** Checks the members that a peer offers to a node that cannot follow the voters yet. */
-  public void checkAdmissions(PolicyImage held, PolicyImage offered) throws PolicyException {
-    Predicate<ResourceKey> others = key -> !isAdmission(key);
+  public void checkEnrollments(PolicyImage held, PolicyImage offered) throws PolicyException {
+    Predicate<ResourceKey> others = key -> !isEnrollment(key);
     checkReceived(
-        new Side(admissionsOf(held), others.or(farNodes.lackedBy(held, offered))),
-        new Side(admissionsOf(offered), others));
+        new Side(enrollmentsOf(held), others.or(farNodes.lackedBy(held, offered))),
+        new Side(enrollmentsOf(offered), others));
   }
 
   private void checkReceived(Side held, Side next) throws PolicyException {

@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The signed admissions and revocations of a policy's operators. They travel with a recovery, so
+ * The signed enrollments and revocations of a policy's operators. They travel with a recovery, so
  * that a node which was away can judge a signer that it has never seen.
  */
 public final class OperatorStatements {
@@ -36,7 +36,7 @@ public final class OperatorStatements {
     try {
       for (Origin statement : statements) {
         signatures.require(statement);
-        if (trust.withAdmissions(statement).accepts(epoch)) {
+        if (trust.withEnrollments(statement).accepts(epoch)) {
           return true;
         }
         trust = trust.after(statement);

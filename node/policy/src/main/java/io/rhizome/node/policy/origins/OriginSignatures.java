@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks an origin by itself: each proposal is signed by a key that its grant admitted, back to the
+ * Checks an origin by itself: each proposal is signed by a key that its grant enrolled, back to the
  * mesh's protection, and changes only what that key may change. It says nothing on whether a signer
  * has been revoked since, or the resource has changed since. Thread-safe.
  */
@@ -143,7 +143,7 @@ public final class OriginSignatures {
   private void requireJoin(Origin origin) throws PolicyException {
     ResourceKey key = signerKey(origin.proposal().proof());
     TokenBody token = TokenBody.parse(key, grantedBody(origin));
-    JoinRules.requireAdmits(token, origin.proposal(), mesh);
+    JoinRules.requireEnrolls(token, origin.proposal(), mesh);
     TokenBody left = tokenIn(origin, key);
     if (origin.grant() == null
         || origin.grant().proposal().proof().by() != Proof.By.OPERATOR

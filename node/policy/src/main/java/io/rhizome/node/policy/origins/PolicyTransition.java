@@ -163,7 +163,7 @@ final class PolicyTransition {
     }
   }
 
-  /** Keeps one use of a token, and one node's key, from admitting two nodes. */
+  /** Keeps one use of a token, and one node's key, from enrolling two nodes. */
   private void checkChain(Origin origin) throws PolicyException {
     if (origin.proposal().proof().by() == Proof.By.OPERATOR) {
       return;
@@ -239,7 +239,7 @@ final class PolicyTransition {
     Origin known = held.origin(signer);
     boolean joins = link.proposal().proof().by() == Proof.By.TOKEN;
     if (joins) {
-      // A token ends with its operator, or a thief of that key could admit nodes to an excerpt.
+      // A token ends with its operator, or a thief of that key could enroll nodes to an excerpt.
       requireNotRevoked(grant);
     }
     if (known == null) {

@@ -15,7 +15,7 @@ import io.rhizome.mesh.v1.PairingPurpose;
 import io.rhizome.mesh.v1.PairingRefusal;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
@@ -69,7 +69,7 @@ final class ExchangeService extends PairingExchangeServiceGrpc.PairingExchangeSe
 
   @Override
   public void begin(BeginPairingRequest request, StreamObserver<BeginPairingResponse> observer) {
-    UnaryReplies.send(begin(CallingPeer.KEY.get(), request), observer);
+    UnaryResponses.send(begin(CallingPeer.KEY.get(), request), observer);
   }
 
   CompletableFuture<BeginPairingResponse> begin(NodeId key, BeginPairingRequest request) {
@@ -109,7 +109,7 @@ final class ExchangeService extends PairingExchangeServiceGrpc.PairingExchangeSe
 
   @Override
   public void finish(FinishPairingRequest request, StreamObserver<FinishPairingResponse> observer) {
-    UnaryReplies.send(finish(CallingPeer.KEY.get(), request), observer);
+    UnaryResponses.send(finish(CallingPeer.KEY.get(), request), observer);
   }
 
   CompletableFuture<FinishPairingResponse> finish(NodeId key, FinishPairingRequest request) {

@@ -18,7 +18,7 @@ import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.feature.PublicService;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.paths.MemberAddresses;
 import io.rhizome.node.mesh.transport.PeerService;
 import io.rhizome.node.policy.PolicyStore;
@@ -129,7 +129,7 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
 
   @Override
   public void createCode(CreateCodeRequest request, StreamObserver<CodeInfo> observer) {
-    UnaryReplies.send(create(request), observer);
+    UnaryResponses.send(create(request), observer);
   }
 
   private CompletableFuture<CodeInfo> create(CreateCodeRequest request) {
@@ -150,7 +150,7 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
 
   @Override
   public void getCode(GetCodeRequest request, StreamObserver<CodeInfo> observer) {
-    UnaryReplies.send(
+    UnaryResponses.send(
         codes
             .find(request.getId())
             .map(open -> CompletableFuture.completedFuture(describe(open).build()))

@@ -50,7 +50,7 @@ final class CopyWriters {
   }
 
   /** Lets a voter save, until the {@link #next} writer. */
-  synchronized void admitVoter() {
+  synchronized void allowVoter() {
     leastOfVoter = 0;
   }
 

@@ -87,7 +87,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private final VectorCheck vectors;
   private final Losses losses;
 
-  /** Adds the admissions of other leaves to an excerpt, as far as they can be fetched. */
+  /** Adds the enrollments of other leaves to an excerpt, as far as they can be fetched. */
   @FunctionalInterface
   public interface FarNodes {
     /** Does not block. */
@@ -235,7 +235,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             (key, origin) -> {
               if (image.snapshot().resources().containsKey(key)
                   && !key.kind().equals(EnrollmentKind.REVOKED.text())) {
-                // An operator's changes of its own entry must not hide who admitted it.
+                // An operator's changes of its own entry must not hide who enrolled it.
                 origin.chain().stream()
                     .map(link -> link.proposal().proof())
                     .filter(

@@ -132,7 +132,7 @@ final class PolicyStores implements AutoCloseable {
       opened.close();
       return;
     }
-    writers.admitVoter();
+    writers.allowVoter();
     voterEpoch = epoch;
     voter = opened;
   }

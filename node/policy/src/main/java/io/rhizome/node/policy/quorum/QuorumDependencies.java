@@ -32,7 +32,7 @@ import java.util.function.UnaryOperator;
  * @param epochs the newest known epoch
  * @param membership the gossip view
  * @param enrolled the nodes that belong to the mesh
- * @param addFarNodes adds the admissions that a leaf has learned to its excerpt
+ * @param addFarNodes adds the enrollments that a leaf has learned to its excerpt
  * @param links tells which nodes should not vote
  */
 public record QuorumDependencies(

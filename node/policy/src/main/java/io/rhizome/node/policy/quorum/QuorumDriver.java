@@ -10,8 +10,8 @@ import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.VotingPolicyStore;
+import io.rhizome.node.policy.enrollment.BootstrapMarker;
 import io.rhizome.node.policy.enrollment.PolicyExcerpt;
-import io.rhizome.node.policy.enrollment.UnfoundedMark;
 import io.rhizome.node.policy.quorum.QuorumState.Action;
 import io.rhizome.node.policy.quorum.QuorumState.State;
 import io.rhizome.node.policy.quorum.QuorumState.StoredVote;
@@ -64,7 +64,7 @@ final class QuorumDriver {
   private final Recovery recovery;
   private final PolicyStores stores;
   private final BootstrapProbe probe;
-  private final LoneVoterSurvey survey;
+  private final SingleVoterCheck survey;
   private final CompletableFuture<Void> replayed = new CompletableFuture<>();
 
   /** Steps share this lock while they run, so that {@link #stop} can wait for them. */
@@ -120,8 +120,8 @@ final class QuorumDriver {
                 () -> state.state() != State.FOLLOWER || !voters().isEmpty(),
                 () -> on(QuorumState::onFounding),
                 found -> stores.follower().onVoters(List.copyOf(found)),
-                () -> inSteps(List.of(new UnfoundedMark(config.directory())::clear), () -> {})));
-    survey = new LoneVoterSurvey(self, ports, exchange, stores, thread);
+                () -> inSteps(List.of(new BootstrapMarker(config.directory())::clear), () -> {})));
+    survey = new SingleVoterCheck(self, ports, exchange, stores, thread);
     epochs.onNewer(epoch -> on(now -> now.onEpoch(epochs.current().orElse(epoch))));
   }
 

@@ -6,7 +6,7 @@ import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.origins.MeshVerifier;
-import io.rhizome.node.policy.origins.NewerPolicy;
+import io.rhizome.node.policy.origins.RecoveryCatchUp;
 import io.rhizome.node.policy.revocations.RevocationSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,7 +54,8 @@ public record RecoveryStart(
       }
       // The order's number is the operator's word that the epoch before it exists.
       return CompletableFuture.completedFuture(
-          NewerPolicy.merge(quorum.store().image(), offered, verifier.inEpoch(order.number() - 1)));
+          RecoveryCatchUp.merge(
+              quorum.store().image(), offered, verifier.inEpoch(order.number() - 1)));
     } catch (PolicyException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -43,7 +43,7 @@ final class VoterPlanner {
   private final NodeId self;
   private final EnrolledMembers enrolled;
   private final VoterLinks links;
-  private final MoveDamper damper = new MoveDamper();
+  private final VoterMoveBackoff damper = new VoterMoveBackoff();
   private final long goneNanos;
   private final LongSupplier nanoTime;
   private final SortedMap<NodeId, Long> usableSince = new TreeMap<>();
@@ -148,7 +148,7 @@ final class VoterPlanner {
     return enrolled.rights(id).vote();
   }
 
-  /** Returns whether an admitted node with the right to vote was invited, or is already a voter. */
+  /** Returns whether an enrolled node with the right to vote was invited, or is already a voter. */
   boolean mayJoin(NodeId node, Collection<NodeId> voters) {
     return enrolled.isNode(node)
         && (voters.contains(node)

@@ -8,10 +8,10 @@
  * io.rhizome.node.policy.quorum.PolicyFeature} offers it to peers and operators.
  *
  * <p>A change of voters: {@code VoterReconciler} -> {@code VoterPlanner} -> {@code VoterLinks},
- * {@code VoterChoice} and {@code MoveDamper}.
+ * {@code VoterChoice} and {@code VoterMoveBackoff}.
  *
- * <p>A leader that stops: {@code Node} -> {@code QuorumMember} -> {@code HandOver} -> the other
- * voters' {@code HandOver} and {@code HeardLeaderGuard}.
+ * <p>A leader that stops: {@code Node} -> {@code QuorumMember} -> {@code LeadershipTransfer} -> the
+ * other voters' {@code LeadershipTransfer} and {@code HeardLeaderGuard}.
  */
 @NullMarked
 package io.rhizome.node.policy.quorum;

@@ -13,11 +13,11 @@ import java.lang.reflect.Method;
  */
 final class LogReplay {
   private final RaftContext raft;
-  private final ShownPolicy shown;
+  private final PolicyPublisher shown;
   private final VoterFailure failure;
   private volatile boolean done;
 
-  LogReplay(RaftContext raft, ShownPolicy shown, VoterFailure failure) {
+  LogReplay(RaftContext raft, PolicyPublisher shown, VoterFailure failure) {
     this.raft = raft;
     this.shown = shown;
     this.failure = failure;

@@ -83,19 +83,19 @@ final class Voter implements AutoCloseable {
   private final VoterFailure failure = new VoterFailure();
   private final LogForce force;
   private final PolicyReplica replica;
-  private final ShownPolicy shown;
+  private final PolicyPublisher shown;
   private final RaftServerProtocol protocol;
   private final ContactTracker contacts;
   private final Proposer proposer;
   private final EarlyVoteGuard early;
   private final HeardLeaderGuard heard;
-  private final HandOver handOver;
+  private final LeadershipTransfer handOver;
   private final RaftContext raft;
   private final VoterProbes probes;
   private final AdaptiveTimeouts timeouts;
   private final IdleHeartbeats heartbeats;
   private final RaftThreads threads;
-  private final LostVote lostVote;
+  private final StaleVoterRemoval lostVote;
   private final CommittedFile committed;
   private final LogReplay replay;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -128,7 +128,7 @@ final class Voter implements AutoCloseable {
             this::snapshotIndex,
             this::appliedIndex);
     shown =
-        new ShownPolicy(
+        new PolicyPublisher(
             applied,
             feed,
             config.verification(),
@@ -152,7 +152,7 @@ final class Voter implements AutoCloseable {
         new IdleHeartbeats(
             this::server, transport, failure, wire::send, contacts, probes, nanoTime);
     heard = new HeardLeaderGuard(nanoTime, () -> server().getElectionTimeout());
-    handOver = new HandOver(this::server, transport, heard, probes, executor, nanoTime);
+    handOver = new LeadershipTransfer(this::server, transport, heard, probes, executor, nanoTime);
     interceptors(guard, votes, entries, wire).forEach(each -> each.install(wire.dispatcher()));
     protocol = wire.dispatcher().protocol();
     proposer = new Proposer(self, protocol, replica);
@@ -165,7 +165,7 @@ final class Voter implements AutoCloseable {
     entries.attach(raft);
     early.attach(raft);
     raft.getCluster().addListener(this::onMembers);
-    lostVote = new LostVote(config, probes, protocol, executor, failure);
+    lostVote = new StaleVoterRemoval(config, probes, protocol, executor, failure);
     probes.start();
     begin(
         () ->
@@ -288,14 +288,16 @@ final class Voter implements AutoCloseable {
       raft.getThreadContext().execute(this::leadAlone);
       return;
     }
-    CompletableFuture<LostVote.Return> free =
-        afresh ? lostVote.settled() : CompletableFuture.completedFuture(LostVote.Return.JOIN);
+    CompletableFuture<StaleVoterRemoval.Return> free =
+        afresh
+            ? lostVote.settled()
+            : CompletableFuture.completedFuture(StaleVoterRemoval.Return.JOIN);
     VoterJoin join = new VoterJoin(raft, ids(config.seeds()), early, executor, closed::get);
     onError(
         free.thenCompose(
             how -> {
               serve.run();
-              if (how == LostVote.Return.STAY) {
+              if (how == StaleVoterRemoval.Return.STAY) {
                 return raft.getCluster()
                     .bootstrap(ids(List.of(config.self(), config.seeds().first())));
               }

@@ -4,7 +4,7 @@ package io.rhizome.node.policy.raft;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyVerifier;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param dead tests for voters that this node has seen dead for long, or no longer needs
  * @param cipher encrypts the log and its snapshot; null to store them plain
  * @param copy saves the voters and a state outside the log, before that state is shown; may block
- * @param nodes counts the admitted nodes that may vote
+ * @param nodes counts the enrolled nodes that may vote
  * @param reserve gives the log room on a full disk
  * @param verification checks the log and the snapshots of a protected mesh
  */
@@ -46,7 +46,7 @@ public record VoterConfig(
     @Nullable LogCipher cipher,
     BiConsumer<List<NodeId>, PolicyImage> copy,
     IntSupplier nodes,
-    LogRoom.Reserve reserve,
+    LogSpace.Reserve reserve,
     Verification verification) {
 
   /**
@@ -79,7 +79,7 @@ public record VoterConfig(
         null,
         (voters, image) -> {},
         () -> Integer.MAX_VALUE,
-        LogRoom.Reserve.NONE,
+        LogSpace.Reserve.NONE,
         Verification.NONE);
   }
 
@@ -90,8 +90,8 @@ public record VoterConfig(
 
   /** Returns these settings with what a voter needs to get over a damaged log or a full disk. */
   public VoterConfig backedBy(
-      BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier admitted, LogRoom.Reserve held) {
-    return copyWith(cipher, copies, admitted, held, verification);
+      BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier enrolled, LogSpace.Reserve held) {
+    return copyWith(cipher, copies, enrolled, held, verification);
   }
 
   /** Returns these settings for a voter that verifies policy. */
@@ -102,15 +102,15 @@ public record VoterConfig(
   private VoterConfig copyWith(
       @Nullable LogCipher logCipher,
       BiConsumer<List<NodeId>, PolicyImage> copies,
-      IntSupplier admitted,
-      LogRoom.Reserve held,
+      IntSupplier enrolled,
+      LogSpace.Reserve held,
       Verification checks) {
     return new VoterConfig(
         directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, logCipher,
-        copies, admitted, held, checks);
+        copies, enrolled, held, checks);
   }
 
-  LogRoom room() {
-    return new LogRoom(directory, reserve);
+  LogSpace room() {
+    return new LogSpace(directory, reserve);
   }
 }

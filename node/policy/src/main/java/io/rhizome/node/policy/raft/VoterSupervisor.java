@@ -2,7 +2,7 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.node.policy.raft.disk.LogForce;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -19,7 +19,7 @@ final class VoterSupervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(VoterSupervisor.class);
   private static final long RETRY_MILLIS = 2_000;
 
-  private final LogRoom room;
+  private final LogSpace room;
   private final Opening opening;
   private final ScheduledExecutorService scheduler;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -38,7 +38,7 @@ final class VoterSupervisor implements AutoCloseable {
    * @param room the voter's directory and its reserve
    * @param scheduler closes and reopens a stopped voter
    */
-  VoterSupervisor(LogRoom room, Opening opening, ScheduledExecutorService scheduler)
+  VoterSupervisor(LogSpace room, Opening opening, ScheduledExecutorService scheduler)
       throws IOException {
     this.room = room;
     this.opening = opening;

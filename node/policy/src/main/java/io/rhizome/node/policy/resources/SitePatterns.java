@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * whose {@code spec.sites} is the longest pattern that matches.
  */
 public final class SitePatterns {
-  /** The kind of an admission. Its package depends on this one. */
+  /** The kind of an enrollment. Its package depends on this one. */
   private static final String NODE = "Node";
 
   private SitePatterns() {}
@@ -94,20 +94,20 @@ public final class SitePatterns {
     return sites;
   }
 
-  /** The sites with an admitted node. A leaf that lacks far nodes knows only some of them. */
+  /** The sites with an enrolled node. A leaf that lacks far nodes knows only some of them. */
   public static Set<String> knownSites(PolicySnapshot policy) {
-    Set<String> sites = new HashSet<>(admittedSites(policy, Long.MAX_VALUE));
+    Set<String> sites = new HashSet<>(enrolledSites(policy, Long.MAX_VALUE));
     sites.addAll(FleetSummary.in(policy).sites());
     return sites;
   }
 
-  /** Returns the site in the body of an admission; empty if it has none. */
-  public static String siteIn(String admission) {
-    return CanonicalJson.read(admission).at("/labels/site").asText();
+  /** Returns the site in the body of an enrollment; empty if it has none. */
+  public static String siteIn(String enrollment) {
+    return CanonicalJson.read(enrollment).at("/labels/site").asText();
   }
 
-  /** The sites with a node that was admitted up to a version of policy. */
-  public static Set<String> admittedSites(PolicySnapshot policy, long version) {
+  /** The sites with a node that was enrolled up to a version of policy. */
+  public static Set<String> enrolledSites(PolicySnapshot policy, long version) {
     return policy.resources().values().stream()
         .filter(node -> node.key().kind().equals(NODE) && node.version() <= version)
         .map(node -> siteIn(node.body()))

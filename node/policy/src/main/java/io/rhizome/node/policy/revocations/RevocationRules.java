@@ -53,7 +53,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
     if (proof.by() == Proof.By.OPERATOR) {
       requireTrustedOperator(origin);
     } else if (proof.by() != Proof.By.NODE || !members.isNode(NodeId.parse(proof.subject()))) {
-      // A stolen node can sign any number of successors, but the voters admit only one.
+      // A stolen node can sign any number of successors, but the voters enroll only one.
       throw denied("its signer is not enrolled");
     }
   }

@@ -123,7 +123,7 @@ public final class RevocationSet {
   }
 
   /**
-   * Returns the admitted nodes that are not known to be revoked yet, but have got their key from a
+   * Returns the enrolled nodes that are not known to be revoked yet, but have got their key from a
    * node that an operator revoked. Each comes with that revocation.
    */
   Map<String, Origin> newSuccessors(PolicyImage policy) {
@@ -145,9 +145,9 @@ public final class RevocationSet {
     return found;
   }
 
-  /** Returns the resources of the former keys of the node that an origin admits. */
-  static List<ResourceKey> predecessors(Origin admission) {
-    return admission.chain().stream()
+  /** Returns the resources of the former keys of the node that an origin enrolls. */
+  static List<ResourceKey> predecessors(Origin enrollment) {
+    return enrollment.chain().stream()
         .takeWhile(link -> link.proposal().proof().by() == Proof.By.NODE && link.grant() != null)
         .map(link -> EnrollmentKind.NODE.key(link.proposal().proof().subject()))
         .toList();
@@ -249,7 +249,7 @@ public final class RevocationSet {
         .toList();
   }
 
-  /** Returns whether a credential, or the one that a resource admits, is revoked. */
+  /** Returns whether a credential, or the one that a resource enrolls, is revoked. */
   boolean ends(ResourceKey key) {
     return (key.kind().equals(EnrollmentKind.NODE.text())
             || key.kind().equals(EnrollmentKind.REVOKED.text()))

@@ -99,7 +99,7 @@ public final class Revocations {
 
   /**
    * Collects the revocations of a store from now on. Call it before the members watch the store, so
-   * that they never admit the successor of a revoked node.
+   * that they never enroll the successor of a revoked node.
    */
   public void follow(PolicyStore store) {
     policy = store::image;

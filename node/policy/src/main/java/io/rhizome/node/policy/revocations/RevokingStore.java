@@ -37,7 +37,8 @@ import java.util.function.UnaryOperator;
  * policy allows, the revocation joins the node's {@link Revocations} all the same. Thread-safe.
  *
  * @param rules the rules that a leader applies
- * @param addFarNodes adds the admissions that a leaf has learned, so that it can revoke those nodes
+ * @param addFarNodes adds the enrollments that a leaf has learned, so that it can revoke those
+ *     nodes
  * @param delayed gives threads that may block, and that run a task after a time
  */
 public record RevokingStore(
@@ -96,18 +97,18 @@ public record RevokingStore(
   }
 
   /**
-   * A node that policy still admits could get the new key from a peer that lacks its revocation.
+   * A node that policy still enrolls could get the new key from a peer that lacks its revocation.
    */
   private CompletionStage<Long> proposeMeshKey(Proposal proposal) {
     PolicySnapshot policy = snapshot();
     Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
-    boolean admitsRevokedNode =
+    boolean enrollsRevokedNode =
         policy.list(EnrollmentKind.NODE.text()).keySet().stream()
             .anyMatch(
                 node ->
                     revocations.current().ends(node)
                         && !revoked.contains(EnrollmentKind.REVOKED.key(node.name())));
-    return admitsRevokedNode
+    return enrollsRevokedNode
         ? CompletableFuture.failedFuture(
             new PolicyException(
                 Code.FAILED,

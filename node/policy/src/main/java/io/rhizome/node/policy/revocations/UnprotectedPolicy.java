@@ -13,7 +13,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.policy.RevocationRoom;
+import io.rhizome.node.policy.RevocationQuota;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.EntryBody;
 import io.rhizome.node.policy.origins.RevokedCredentials;
@@ -65,7 +65,7 @@ public final class UnprotectedPolicy {
 
   /** The protection is a resource too, so a full policy must take deletions first. */
   private static boolean mayLackRoomForProtection(PolicySnapshot policy) {
-    RevocationRoom room = RevocationRoom.in(policy.resources(), List.of());
+    RevocationQuota room = RevocationQuota.in(policy.resources(), List.of());
     long bytes =
         policy.resources().values().stream()
             .mapToLong(resource -> Utf8.encodedLength(resource.body()))

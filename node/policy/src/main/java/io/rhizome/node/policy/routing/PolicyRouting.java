@@ -89,7 +89,9 @@ public final class PolicyRouting implements Routing {
             List.of(engineDefault));
   }
 
-  /** Creates a routing for nodes that have no admissions, and so all rights, as in a simulation. */
+  /**
+   * Creates a routing for nodes that have no enrollments, and so all rights, as in a simulation.
+   */
   public static PolicyRouting watching(
       PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
     return watching(store, () -> Enrollments.NONE, routers, timeOfDay);
@@ -276,7 +278,7 @@ public final class PolicyRouting implements Routing {
     return rules.routes().match(request).limits();
   }
 
-  /** Uses the member's {@code Site} resource, or its admission labels if there is none. */
+  /** Uses the member's {@code Site} resource, or its enrollment labels if there is none. */
   @Override
   public Place place(Member member, Member from) {
     Place place = place(member);
@@ -348,6 +350,6 @@ public final class PolicyRouting implements Routing {
         (site != null ? site.place() : Places.ofLabels(labels))
             .withEncrypted(Places.isEncrypted(labels));
     Roster.Entry limited = enrollments.get().limited(node);
-    return limited == null ? place : place.withRights(new AdmittedRights(limited.rights()));
+    return limited == null ? place : place.withRights(new EnrolledRights(limited.rights()));
   }
 }

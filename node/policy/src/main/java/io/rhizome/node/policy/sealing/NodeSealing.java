@@ -102,7 +102,7 @@ public final class NodeSealing {
 
   /**
    * Throws a {@link ConfigException} with the remedy if a member of a mesh has lost its key. A new
-   * key would be another node's, which the mesh has not admitted. Needs no sealing key.
+   * key would be another node's, which the mesh has not enrolled. Needs no sealing key.
    */
   public static void requireNodeKey(Path data) throws IOException {
     if (!Files.exists(data.resolve("policy/admissions")) || isSealed(data)) {

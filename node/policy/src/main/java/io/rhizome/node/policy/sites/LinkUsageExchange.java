@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LinkUsageServiceGrpc;
 import io.rhizome.mesh.v1.UsageCounts;
-import io.rhizome.node.mesh.gossip.RareUpdates;
+import io.rhizome.node.mesh.gossip.MeteredUpdateThrottle;
 import io.rhizome.node.mesh.transport.CallingPeer;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import java.time.Duration;
@@ -21,10 +21,10 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
   private static final Duration METERED_HEARTBEAT = Duration.ofMinutes(30);
 
   private final PeerCalls calls;
-  private final RareUpdates updates;
+  private final MeteredUpdateThrottle updates;
   private final SiteAccounts accounts;
 
-  public LinkUsageExchange(PeerCalls calls, RareUpdates updates, SiteAccounts accounts) {
+  public LinkUsageExchange(PeerCalls calls, MeteredUpdateThrottle updates, SiteAccounts accounts) {
     this.calls = calls;
     this.updates = updates;
     this.accounts = accounts;

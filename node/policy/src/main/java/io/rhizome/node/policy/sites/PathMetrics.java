@@ -11,7 +11,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.node.mesh.paths.PathFault;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import java.util.Locale;
@@ -45,13 +45,13 @@ record PathMetrics(
   private int[] countPeersByLinks() {
     MembershipView view = membership.get();
     long nowNanos = nanoClock.getAsLong();
-    int[] counts = new int[Way.MAX_LINKS + 1];
+    int[] counts = new int[RelayPath.MAX_LINKS + 1];
     for (Member peer : view.members().values()) {
       if (peer.status().usable() && !peer.id().equals(view.self())) {
         int links =
             channels.isOutOfReach(peer.id())
                 ? 0
-                : channels.paths().way(nowNanos, view, peer).size() + 1;
+                : channels.paths().relayPath(nowNanos, view, peer).size() + 1;
         counts[links]++;
       }
     }

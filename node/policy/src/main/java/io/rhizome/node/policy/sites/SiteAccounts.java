@@ -65,10 +65,10 @@ public final class SiteAccounts implements SitePrices {
    */
   private volatile Set<String> voterSites;
 
-  private final ParsedResources<SiteTerms.Site> sites =
-      new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
+  private final ParsedResources<SiteSpecs.Site> sites =
+      new ParsedResources<>(Kind.SITE.text(), SiteSpecs::parse);
   private volatile Enrollments members = Enrollments.NONE;
-  private volatile SiteTerms terms;
+  private volatile SiteSpecs terms;
   private volatile MonthlyUsage usage;
 
   /** The traffic of this node on one link, as of the last sample. Rates are bytes per second. */
@@ -93,7 +93,7 @@ public final class SiteAccounts implements SitePrices {
     voterSites = findVoterSites();
     this.budget = new SiteBudget(self);
 
-    this.terms = SiteTerms.of(policy.snapshot(), sites);
+    this.terms = SiteSpecs.of(policy.snapshot(), sites);
     this.usage = restoreMonth();
     var unused = PolicyWatcher.ofKinds(policy, SitePatterns::dependsOn, now -> readTerms());
   }
@@ -108,7 +108,7 @@ public final class SiteAccounts implements SitePrices {
 
   private void readTerms() {
     synchronized (sites) {
-      terms = SiteTerms.of(members.addFarNodesTo(policy.snapshot()), sites);
+      terms = SiteSpecs.of(members.addFarNodesTo(policy.snapshot()), sites);
     }
   }
 
@@ -160,7 +160,7 @@ public final class SiteAccounts implements SitePrices {
 
   private void sampleLink(String to, LinkTraffic.Counters counters, long elapsedNanos) {
     Sample last = samples.getOrDefault(to, Sample.NONE);
-    LinkTerms link = terms.link(site, to);
+    LinkSpec link = terms.link(site, to);
     long bytes = counters.sentBytes().sum() + counters.receivedBytes().sum();
     long added = bytes - last.bytes();
     // A shorter interval would report a burst into socket buffers as the speed of the link.
@@ -255,7 +255,7 @@ public final class SiteAccounts implements SitePrices {
   }
 
   /** The prices and limits that policy declares. */
-  public SiteTerms terms() {
+  public SiteSpecs terms() {
     return terms;
   }
 
@@ -272,7 +272,7 @@ public final class SiteAccounts implements SitePrices {
   /** Adds a site's traffic of this month and its cap, as far as this site knows them. */
   public void addUsageTo(SiteDetails.Builder details, String name) {
     boolean uplink = terms.uplink(name).isMetered();
-    LinkTerms link = uplink ? terms.uplink(name) : terms.link(name, site);
+    LinkSpec link = uplink ? terms.uplink(name) : terms.link(name, site);
     boolean counted = uplink || (!name.equals(site) && terms.isCounted(site, name));
     details
         .setMonthBytes(counted ? monthBytes(name, ALL_SITES) : -1)
@@ -310,7 +310,7 @@ public final class SiteAccounts implements SitePrices {
     return avoided;
   }
 
-  /** The links of the members' sites that are not open. A way may pass any of them. */
+  /** The links of the members' sites that are not open. A path may pass any of them. */
   ClosedLinks closedLinks(MembershipView view) {
     LocalTime now = timeOfDay();
     Map<String, Map<String, LinkState>> bySite = new HashMap<>();
@@ -350,7 +350,7 @@ public final class SiteAccounts implements SitePrices {
   }
 
   private SiteLink describe(String to, LinkTraffic.Counters counters, List<Long> rttsMicros) {
-    LinkTerms link = terms.link(site, to);
+    LinkSpec link = terms.link(site, to);
     Sample sample = samples.getOrDefault(to, Sample.NONE);
     long monthBytes = usage.bytes(site, to);
     LocalTime now = timeOfDay();

@@ -4,7 +4,7 @@ package io.rhizome.node.policy.sites;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.ways.LinkGraph;
+import io.rhizome.gossip.swim.paths.LinkGraph;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.NodeRuntime;
@@ -14,7 +14,7 @@ import io.rhizome.node.mesh.cluster.Membership;
 import io.rhizome.node.mesh.cluster.NodeAdvertisement;
 import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
-import io.rhizome.node.mesh.gossip.RareUpdates;
+import io.rhizome.node.mesh.gossip.MeteredUpdateThrottle;
 import io.rhizome.node.mesh.link.ClosedLinks;
 import io.rhizome.node.mesh.transport.Lane;
 import io.rhizome.node.mesh.transport.LinkProfiles;
@@ -40,8 +40,8 @@ public final class SitesFeature implements Feature {
   private final LocalInventory inventory;
   private final LinkUsageExchange exchange;
   private final LinkProbes probes;
-  private final WayEnds wayEnds;
-  private final Predicate<NodeId> isAdmitted;
+  private final UnreachablePeers unreachable;
+  private final Predicate<NodeId> isEnrolled;
   private final LongSupplier nanoClock;
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
@@ -74,7 +74,7 @@ public final class SitesFeature implements Feature {
     exchange =
         new LinkUsageExchange(
             channels.calls(Lane.CONTROL),
-            new RareUpdates(channels.links(), runtime::nanos),
+            new MeteredUpdateThrottle(channels.links(), runtime::nanos),
             accounts);
     SiteMonitor monitor =
         shutdown.add(
@@ -89,23 +89,23 @@ public final class SitesFeature implements Feature {
     probes = new LinkProbes(channels, membership);
     nanoClock = runtime::nanos;
     shutdown.add(runtime.every(SiteMonitor.TICK, this::classify));
-    wayEnds = new WayEnds(routing::checkRelay);
-    isAdmitted = id -> enrolled.current().revoked(id).isEmpty();
-    shutdown.add(runtime.every(SiteMonitor.TICK, this::reviewWays));
+    unreachable = new UnreachablePeers(routing::checkRelay);
+    isEnrolled = id -> enrolled.current().revoked(id).isEmpty();
+    shutdown.add(runtime.every(SiteMonitor.TICK, this::reviewPaths));
   }
 
-  private void reviewWays() {
+  private void reviewPaths() {
     MembershipView view = membership.get();
-    LinkGraph graph = channels.paths().ways().graph(view);
+    LinkGraph graph = channels.paths().relayPaths().graph(view);
     channels
         .paths()
         .setClosedLinks(graph.isEmpty() ? ClosedLinks.NONE : accounts.closedLinks(view));
-    channels.setDeadEnds(wayEnds.review(nanoClock.getAsLong(), view, graph));
+    channels.setDeadEnds(unreachable.review(nanoClock.getAsLong(), view, graph));
   }
 
   /** Returns the name of the lost relay for the name of each member that lies behind one. */
   public Map<String, String> lostRelays() {
-    return wayEnds.lostRelays(membership.get());
+    return unreachable.lostRelays(membership.get());
   }
 
   private void classify() {
@@ -141,9 +141,10 @@ public final class SitesFeature implements Feature {
         BrokenLinks.problems(
             view,
             channels.paths().troubles(nowNanos, view).stream()
-                .filter(report -> !wayEnds.isUsualWay(report))
+                .filter(report -> !unreachable.isUsualPath(report))
                 .toList());
-    return Stream.of(inventory.problems(site), links, wayEnds.problems(nowNanos, view, isAdmitted))
+    return Stream.of(
+            inventory.problems(site), links, unreachable.problems(nowNanos, view, isEnrolled))
         .flatMap(List::stream)
         .toList();
   }

@@ -37,17 +37,17 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
   private static final int MAX_HOSTS = 2 + MemberAddresses.MAX_OTHERS;
 
   private final Path key;
-  private final Supplier<Collection<Roster.Entry>> admitted;
+  private final Supplier<Collection<Roster.Entry>> enrolled;
   private final Supplier<MembershipView> membership;
   private final InstantSource wall;
 
   CertificateIssuer(
       Path key,
-      Supplier<Collection<Roster.Entry>> admitted,
+      Supplier<Collection<Roster.Entry>> enrolled,
       Supplier<MembershipView> membership,
       InstantSource wall) {
     this.key = key;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.membership = membership;
     this.wall = wall;
   }
@@ -92,15 +92,15 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
         .toList();
   }
 
-  /** This machine renews its own terms, because it could sign them anyway. */
+  /** This machine renews its own host certificates, because it could sign them anyway. */
   private List<PublicKey> renewersOf(Roster.Entry node) {
     NodeId self = membership.get().self();
     return node.id().equals(self)
         ? List.of(node.key())
-        : new Renewers(admitted.get(), List.of(self)).of(node);
+        : new Renewers(enrolled.get(), List.of(self)).of(node);
   }
 
-  /** Returns the certificate of an admitted node, as PEM; empty if the CA's key is not here. */
+  /** Returns the certificate of an enrolled node, as PEM; empty if the CA's key is not here. */
   Optional<String> issue(NodeId node, List<String> hosts) {
     if (!Files.exists(key)) {
       return Optional.empty();
@@ -108,7 +108,7 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
     try {
       MeshAuthority authority = MeshAuthority.load(key);
       List<String> permitted = hosts.stream().filter(authority::permits).toList();
-      return admitted.get().stream()
+      return enrolled.get().stream()
           .filter(entry -> entry.id().equals(node))
           .findFirst()
           .map(

@@ -31,7 +31,7 @@ public final class TrustFeature implements Feature {
   private final NodeRuntime runtime;
   private final ShutdownSequence shutdown;
   private final PortCertificates certificates;
-  private final TermRenewal terms;
+  private final HostCertificateRenewal hostCertificates;
   private final @Nullable Certification certification;
 
   public TrustFeature(
@@ -49,7 +49,8 @@ public final class TrustFeature implements Feature {
     this.runtime = runtime;
     this.shutdown = shutdown;
     this.certificates = certificates;
-    terms = new TermRenewal(self, certificates, enrolled, peers, runtime, blocking);
+    hostCertificates =
+        new HostCertificateRenewal(self, certificates, enrolled, peers, runtime, blocking);
 
     certification =
         authority == null
@@ -70,8 +71,8 @@ public final class TrustFeature implements Feature {
   @Override
   public List<PeerService> peerServices() {
     return certification == null
-        ? List.of(terms.service())
-        : List.of(terms.service(), certification.service());
+        ? List.of(hostCertificates.service())
+        : List.of(hostCertificates.service(), certification.service());
   }
 
   @Override
@@ -101,6 +102,6 @@ public final class TrustFeature implements Feature {
     if (certification != null) {
       shutdown.add(runtime.every(PERIOD, certification::tick));
     }
-    shutdown.add(runtime.every(PERIOD, terms::tick));
+    shutdown.add(runtime.every(PERIOD, hostCertificates::tick));
   }
 }

@@ -39,7 +39,7 @@ class MembershipTest {
     }
 
     MembershipView view =
-        Membership.admittedOnly(
+        Membership.enrolledOnly(
             RelayViews.view(members.toArray(Member[]::new)),
             EnrollmentFixtures.of(new Roster(entries, List.of())));
 

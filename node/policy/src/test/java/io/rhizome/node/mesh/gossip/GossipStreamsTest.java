@@ -67,7 +67,7 @@ class GossipStreamsTest {
   }
 
   @BeforeEach
-  void startFourNodesOfWhichThreeAreAdmitted() throws Exception {
+  void startFourNodesOfWhichThreeAreEnrolled() throws Exception {
     List<Identity> identities = new ArrayList<>();
     List<Roster.Entry> entries = new ArrayList<>();
     for (String name : List.of("one", "two", "three", "stranger")) {
@@ -181,7 +181,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void aNodeThatIsNotAdmittedOpensNoStreamAndGetsNone() {
+  void aNodeThatIsNotEnrolledOpensNoStreamAndGetsNone() {
     stranger.send(one, one.at(), 1);
     await().until(() -> stranger.streams().open() == 0);
     one.send(stranger, stranger.at(), 2);

@@ -86,7 +86,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void admittedPeersUseTls13AndTheServerIdentifiesTheCaller() throws Exception {
+  void enrolledPeersUseTls13AndTheServerIdentifiesTheCaller() throws Exception {
     check(new MeshTls(calling, roster), serving.nodeId());
 
     SSLSession seen = Objects.requireNonNull(session.get());
@@ -103,7 +103,7 @@ class MeshTlsTest {
 
   /** Threat model: the holder of the mesh key cannot "open a connection as a node". */
   @Test
-  void identifiesAnUnadmittedCallerByItsKey() throws Exception {
+  void identifiesAnUnenrolledCallerByItsKey() throws Exception {
     check(new MeshTls(stranger, roster), serving.nodeId());
 
     assertThat(MeshTls.peer(Objects.requireNonNull(session.get()))).isEqualTo(stranger.nodeId());
@@ -151,7 +151,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void aServerThatIsNotAdmittedIsRefusedByItsCaller() throws Exception {
+  void aServerThatIsNotEnrolledIsRefusedByItsCaller() throws Exception {
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
     server = start(stranger);
 

@@ -259,27 +259,31 @@ final class PortCertificateTest {
     for (Instant time = NOW;
         time.isBefore(renewals.until().minus(Duration.ofDays(138)));
         time = time.plus(Duration.ofDays(30))) {
-      X509Certificate term = renewals.at(time);
-      term.verify(authority);
-      term.checkValidity(Date.from(time.minus(Duration.ofDays(137))));
-      term.checkValidity(Date.from(time.plus(Duration.ofDays(137))));
+      X509Certificate hostCertificate = renewals.at(time);
+      hostCertificate.verify(authority);
+      hostCertificate.checkValidity(Date.from(time.minus(Duration.ofDays(137))));
+      hostCertificate.checkValidity(Date.from(time.plus(Duration.ofDays(137))));
       assertThat(
-              Duration.between(term.getNotBefore().toInstant(), term.getNotAfter().toInstant())
+              Duration.between(
+                      hostCertificate.getNotBefore().toInstant(),
+                      hostCertificate.getNotAfter().toInstant())
                   .toDays())
           .isLessThan(825);
     }
   }
 
   @Test
-  void aClockThatIsUnsetDisputedOrHasJumpedGetsTheRenewalWithoutATerm() throws Exception {
+  void aClockThatIsUnsetDisputedOrHasJumpedGetsTheRenewalWithoutAHostCertificate()
+      throws Exception {
     Renewals renewals = renewals();
-    TermChoice choice = new TermChoice(renewals, NOW);
+    RenewalSelector choice = new RenewalSelector(renewals, NOW);
     Instant later = NOW.plus(Duration.ofDays(3 * 365));
 
     assertThat(renewals.at(Instant.EPOCH)).isEqualTo(renewals.timeless());
     assertThat(choice.choose(NOW, 0, false)).isEqualTo(renewals.at(NOW));
     assertThat(choice.choose(NOW, 0, true)).isEqualTo(renewals.timeless());
     assertThat(choice.choose(later, 0, false)).isEqualTo(renewals.timeless());
-    assertThat(choice.choose(later, TermChoice.DOUBT_NANOS, false)).isEqualTo(renewals.at(later));
+    assertThat(choice.choose(later, RenewalSelector.DOUBT_NANOS, false))
+        .isEqualTo(renewals.at(later));
   }
 }

@@ -14,7 +14,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.FetchChunkRequest;
 import io.rhizome.mesh.v1.FetchChunkResponse;
@@ -649,7 +649,7 @@ class RelaysTest {
                             .call(
                                 first.id,
                                 RelayServiceGrpc.getOpenCircuitMethod(),
-                                Circuits.request(new Way(onward, target.id)).build(),
+                                Circuits.request(new RelayPath(onward, target.id)).build(),
                                 ONCE)
                             .get())
                 .hasMessageContaining(why));

@@ -65,7 +65,7 @@ class MeshConnectionsTest {
     }
   }
 
-  /** Connects and authenticates a node that is not admitted. */
+  /** Connects and authenticates a node that is not enrolled. */
   private Accepted connect(int port) {
     Accepted channel = new Accepted(port);
     channel.freezeTime();
@@ -117,7 +117,7 @@ class MeshConnectionsTest {
   }
 
   @Test
-  void limitsTheNumberAndLifetimeOfUnadmittedConnections() {
+  void limitsTheNumberAndLifetimeOfUnenrolledConnections() {
     List<Accepted> strangers = new ArrayList<>();
     for (int i = 1; i <= STRANGERS; i++) {
       strangers.add(connect(i));

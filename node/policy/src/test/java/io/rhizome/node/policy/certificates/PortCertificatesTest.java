@@ -10,8 +10,8 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
@@ -154,7 +154,7 @@ class PortCertificatesTest {
     Identity node = Identity.generate();
     PortCertificates certificates =
         certificatesOf(node, "mesh: {advertise: gate.example}", NodeRuntime.system());
-    certificates.install(issueWithTerms(node, node, Instant.now()));
+    certificates.install(issueWithHostCertificates(node, node, Instant.now()));
     var unused = certificates.of(null);
 
     assertThat(certificates.describe(StatusResponse.getDefaultInstance()).getUncertifiedHostsList())
@@ -167,7 +167,7 @@ class PortCertificatesTest {
   void theServerNameChoosesAmongTheCertificates() throws IOException {
     Identity node = Identity.generate();
     PortCertificates certificates = certificatesOf(node);
-    certificates.install(issueWithTerms(node, node, Instant.now()));
+    certificates.install(issueWithHostCertificates(node, node, Instant.now()));
     ShownCertificates shown = certificates.of(null).get();
     String stable = HostNames.stableName(node.nodeId());
 
@@ -185,11 +185,11 @@ class PortCertificatesTest {
 
   /** Threat model: an enrolled node cannot "get a host certificate that is not valid yet". */
   @Test
-  void aRenewerReleasesTheTermOfItsOwnTimeWhateverTheOwnerClaims() throws Exception {
+  void aRenewerReleasesTheHostCertificateOfItsOwnTimeWhateverTheOwnerClaims() throws Exception {
     Identity node = Identity.generate();
     Identity renewer = Identity.generate();
     NodeCertificate issued =
-        issueWithTerms(node, renewer, Instant.now().minus(Duration.ofDays(75)));
+        issueWithHostCertificates(node, renewer, Instant.now().minus(Duration.ofDays(75)));
     PortCertificates renewing = certificatesOf(renewer);
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
@@ -197,18 +197,21 @@ class PortCertificatesTest {
     assertThat(certificates.problems())
         .singleElement()
         .matches(problem -> problem.is(ProblemKind.CERTIFICATE_EXPIRY));
-    assertThat(certificates.wantedTerm().orElseThrow().number()).isEqualTo(1);
+    assertThat(certificates.wantedHostCertificate().orElseThrow().number()).isEqualTo(1);
 
     Instant claimed = Instant.now().plus(Duration.ofDays(900));
-    assertThat(certificates.installTerm(renewing.releaseTerm(issued, claimed).orElseThrow()))
+    assertThat(
+            certificates.installHostCertificate(
+                renewing.releaseHostCertificate(issued, claimed).orElseThrow()))
         .isTrue();
 
-    assertThat(certificates.wantedTerm()).isEmpty();
+    assertThat(certificates.wantedHostCertificate()).isEmpty();
     assertThat(certificates.problems()).isEmpty();
   }
 
   @Test
-  void aRenewerWithTheWrongTermNeitherReplacesTheHeldOneNorEndsTheSearch() throws Exception {
+  void aRenewerWithTheWrongHostCertificateNeitherReplacesTheHeldOneNorEndsTheSearch()
+      throws Exception {
     Instant start = Instant.now();
     Identity node = Identity.generate();
     List<Identity> renewers = List.of(Identity.generate(), Identity.generate());
@@ -221,11 +224,11 @@ class PortCertificatesTest {
                     List.of("10.0.0.7"),
                     renewers.stream().map(Identity::publicKey).toList(),
                     start.minus(Duration.ofDays(130))));
-    HostTerms series = HostTerms.of(issued.decode()).orElseThrow();
-    List<String> terms = new ArrayList<>();
-    for (int term = 0; term < 4; term++) {
-      Instant time = start.plus(Duration.ofDays(60L * (term - 2)));
-      terms.add(
+    HostCertificates series = HostCertificates.of(issued.decode()).orElseThrow();
+    List<String> hostCertificates = new ArrayList<>();
+    for (int hostCertificate = 0; hostCertificate < 4; hostCertificate++) {
+      Instant time = start.plus(Duration.ofDays(60L * (hostCertificate - 2)));
+      hostCertificates.add(
           series.release(renewers.get(0), node.nodeId(), time).stream()
               .map(Pem::certificate)
               .collect(Collectors.joining()));
@@ -233,27 +236,37 @@ class PortCertificatesTest {
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
     var unused = certificates.of(null);
-    var wanted = certificates.wantedTerm().orElseThrow();
+    var wanted = certificates.wantedHostCertificate().orElseThrow();
 
-    assertThat(certificates.renewTerm(wanted, renewer -> Optional.of(terms.get(1)))).isFalse();
-    assertThat(certificates.installTerm(terms.get(0))).as("an earlier term").isFalse();
-    assertThat(certificates.installTerm(terms.get(3))).as("one that has not begun").isFalse();
+    assertThat(
+            certificates.renewHostCertificate(
+                wanted, renewer -> Optional.of(hostCertificates.get(1))))
+        .isFalse();
+    assertThat(certificates.installHostCertificate(hostCertificates.get(0)))
+        .as("an earlier term")
+        .isFalse();
+    assertThat(certificates.installHostCertificate(hostCertificates.get(3)))
+        .as("one that has not begun")
+        .isFalse();
 
     NodeId first = wanted.renewers().get(0);
     assertThat(
-            certificates.renewTerm(
-                wanted, renewer -> Optional.of(terms.get(renewer.equals(first) ? 0 : 2))))
+            certificates.renewHostCertificate(
+                wanted,
+                renewer -> Optional.of(hostCertificates.get(renewer.equals(first) ? 0 : 2))))
         .isTrue();
-    assertThat(certificates.wantedTerm()).isEmpty();
+    assertThat(certificates.wantedHostCertificate()).isEmpty();
 
     PortCertificates clockless =
         certificatesOf(node, "", new NodeRuntime(() -> 0L, () -> Instant.EPOCH, Random::new));
     clockless.install(issued);
-    assertThat(clockless.installTerm(terms.get(1))).as("before the stored term").isFalse();
-    assertThat(clockless.installTerm(terms.get(3))).isTrue();
+    assertThat(clockless.installHostCertificate(hostCertificates.get(1)))
+        .as("before the stored term")
+        .isFalse();
+    assertThat(clockless.installHostCertificate(hostCertificates.get(3))).isTrue();
   }
 
-  private NodeCertificate issueWithTerms(Identity node, Identity renewer, Instant now)
+  private NodeCertificate issueWithHostCertificates(Identity node, Identity renewer, Instant now)
       throws IOException {
     return new NodeCertificate(
         node.nodeId(),
@@ -329,12 +342,12 @@ class PortCertificatesTest {
   }
 
   @Test
-  void aCertificateWithoutAnAdmittedRenewerIsAProblemAtOnceAndTheMetricHasItsTermsEnd()
+  void aCertificateWithoutAnEnrolledRenewerIsAProblemAtOnceAndTheMetricHasItsHostCertificatesEnd()
       throws IOException {
     Identity node = Identity.generate();
     Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     PortCertificates certificates = certificatesOf(node);
-    certificates.install(issueWithTerms(node, Identity.generate(), now));
+    certificates.install(issueWithHostCertificates(node, Identity.generate(), now));
     var unused = certificates.of(null);
     assertThat(certificates.firstExpiry()).contains(now.plus(Duration.ofDays(89)));
     assertThat(certificates.problems()).isEmpty();
@@ -349,20 +362,24 @@ class PortCertificatesTest {
   }
 
   @Test
-  void underADisputeTheEarliestClockChoosesTheTermAndAnOverdueOneIsAProblem() throws Exception {
+  void underADisputeTheEarliestClockChoosesTheHostCertificateAndAnOverdueOneIsAProblem()
+      throws Exception {
     Identity node = Identity.generate();
-    NodeCertificate issued = issueWithTerms(node, node, Instant.now().minus(Duration.ofDays(75)));
+    NodeCertificate issued =
+        issueWithHostCertificates(node, node, Instant.now().minus(Duration.ofDays(75)));
     PortCertificates certificates = certificatesOf(node);
     certificates.install(issued);
     certificates.watchClock(() -> Optional.of(Duration.ofDays(20)));
     var unused = certificates.of(null);
-    certificates.installTerm(certificates.releaseTerm(issued, Instant.MAX).orElseThrow());
+    certificates.installHostCertificate(
+        certificates.releaseHostCertificate(issued, Instant.MAX).orElseThrow());
     assertThat(certificates.problems())
         .singleElement()
         .matches(problem -> problem.summary().contains("dispute the date"));
 
     certificates.watchClock(() -> Optional.of(Duration.ofDays(10)));
-    certificates.installTerm(certificates.releaseTerm(issued, Instant.MAX).orElseThrow());
+    certificates.installHostCertificate(
+        certificates.releaseHostCertificate(issued, Instant.MAX).orElseThrow());
     assertThat(certificates.problems()).isEmpty();
   }
 }

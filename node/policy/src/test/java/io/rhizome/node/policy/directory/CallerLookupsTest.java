@@ -67,7 +67,7 @@ final class CallerLookupsTest {
   }
 
   @Test
-  void aNodeWithAllAdmissionsAsksNobody() {
+  void aNodeWithAllEnrollmentsAsksNobody() {
     assertThat(lookupsAt(Enrollments.NONE).find(node(1))).isCompleted();
     assertThat(questions).isEmpty();
   }

@@ -30,21 +30,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class AdmittedRightsTest {
+final class EnrolledRightsTest {
   private static final NodeRights SHIP =
       new NodeRights(Vote.NO, List.of("bridge"), List.of("digits", "yolo-*"));
 
   @TempDir Path dir;
   private FoundedMesh mesh;
   private Identity ship;
-  private ResourceKey admission;
+  private ResourceKey enrollment;
 
   @BeforeEach
   void found() throws IOException {
     mesh = new FoundedMesh(dir);
     mesh.found();
     ship = mesh.identity("ship");
-    admission = EnrollmentKind.NODE.key(ship.nodeId());
+    enrollment = EnrollmentKind.NODE.key(ship.nodeId());
   }
 
   private Roster.Entry entry(NodeRights rights) {
@@ -78,7 +78,7 @@ final class AdmittedRightsTest {
     mesh.join(token, ship, "ship");
 
     assertThat(mesh.body(EnrollmentKind.TOKEN.key(token.id()))).doesNotContain("rights");
-    assertThat(mesh.body(admission)).doesNotContain("rights");
+    assertThat(mesh.body(enrollment)).doesNotContain("rights");
     assertThat(mesh.enrollments().limitsRequests()).isFalse();
   }
 
@@ -101,7 +101,7 @@ final class AdmittedRightsTest {
             EntryBody.of(entry(SHIP.withVote(Vote.YES))),
             EntryBody.of(entry(new NodeRights(Vote.NO, List.of(), SHIP.models()))),
             unmarked)) {
-      Change node = Change.put(admission, body, Change.ABSENT);
+      Change node = Change.put(enrollment, body, Change.ABSENT);
       assertThatThrownBy(
               () ->
                   mesh.store
@@ -117,20 +117,20 @@ final class AdmittedRightsTest {
 
   /**
    * Threat model: a node with limited rights cannot "widen them, also by replacing its key". An
-   * admitted node cannot "give itself a vote".
+   * enrolled node cannot "give itself a vote".
    */
   @Test
   void aNewKeyKeepsTheRights() throws IOException {
     mesh.join(mesh.token(SHIP, 1), ship, "ship");
     Identity next = mesh.identity("next");
-    long version = mesh.version(admission);
+    long version = mesh.version(enrollment);
 
     assertThatThrownBy(
             () ->
                 mesh.propose(
                     ship,
                     Proof.By.NODE,
-                    Change.put(admission, EntryBody.of(entry(NodeRights.ALL)), version)))
+                    Change.put(enrollment, EntryBody.of(entry(NodeRights.ALL)), version)))
         .hasMessageContaining("nothing else");
     assertThatThrownBy(() -> replaceKey(entry(NodeRights.ALL), version, next))
         .hasMessageContaining("nothing else");
@@ -146,7 +146,7 @@ final class AdmittedRightsTest {
   }
 
   /**
-   * Release 0.4 reads only these fields. It admits nobody without uses, and writes no unknown
+   * Release 0.4 reads only these fields. It enrolls nobody without uses, and writes no unknown
    * label.
    */
   @Test
@@ -157,7 +157,7 @@ final class AdmittedRightsTest {
 
     assertThat(EnrollmentJson.read(key, mesh.body(key)).get("uses").asInt()).isZero();
     assertThat(TokenBody.parse(key, mesh.body(key)).uses()).isEqualTo(2);
-    JsonNode labels = EnrollmentJson.read(admission, mesh.body(admission)).get("labels");
+    JsonNode labels = EnrollmentJson.read(enrollment, mesh.body(enrollment)).get("labels");
     assertThat(EnrollmentJson.texts(labels).keySet())
         .isNotEmpty()
         .doesNotContainAnyElementsOf(EnrolledMembers.LABELS);
@@ -174,14 +174,14 @@ final class AdmittedRightsTest {
   }
 
   @Test
-  void aRecoveryLetsItsNodeVoteUntilItsAdmissionIsWrittenAgain() {
+  void aRecoveryLetsItsNodeVoteUntilItsEnrollmentIsWrittenAgain() {
     mesh.join(mesh.token(SHIP, 1), ship, "ship");
     mesh.propose(mesh.operator, Proof.By.OPERATOR, withoutVote(mesh.second));
     Optional<EpochStatement> epoch =
         Optional.of(new EpochStatement("m", 1, ship.nodeId(), mesh.operator.nodeId(), Bytes.EMPTY));
     SortedMap<ResourceKey, Resource> later = new TreeMap<>(mesh.store.snapshot().resources());
     long version = EpochStatement.VERSIONS + 1;
-    later.put(admission, new Resource(admission, version, mesh.body(admission), "", 0));
+    later.put(enrollment, new Resource(enrollment, version, mesh.body(enrollment), "", 0));
     Enrollments rewritten = Enrollments.of(new PolicySnapshot(version, later));
 
     assertThat(new VotingRights(mesh::enrollments, Optional::empty).accepts(ship.nodeId()))

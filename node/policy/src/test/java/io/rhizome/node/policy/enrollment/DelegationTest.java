@@ -90,7 +90,7 @@ final class DelegationTest {
     assertThatThrownBy(() -> propose(delegate, List.of(TENANT))).hasMessageContaining(reason);
   }
 
-  private static Change admit(EnrollmentKind kind, Identity key) {
+  private static Change enroll(EnrollmentKind kind, Identity key) {
     String body = EntryBody.of(Roster.Entry.of("new", key, new TreeMap<>()));
     return Change.put(kind.key(key.nodeId()), body, Change.ABSENT);
   }
@@ -117,7 +117,7 @@ final class DelegationTest {
   @Test
   void endsWhenTheOperatorIsRevoked() throws Exception {
     Identity heir = Identity.generate();
-    mesh.propose(mesh.operator, Proof.By.OPERATOR, admit(EnrollmentKind.OPERATOR, heir));
+    mesh.propose(mesh.operator, Proof.By.OPERATOR, enroll(EnrollmentKind.OPERATOR, heir));
     mesh.propose(
         heir,
         Proof.By.OPERATOR,
@@ -194,11 +194,11 @@ final class DelegationTest {
   }
 
   @Test
-  void removesANodeButChangesNoOperatorAndAdmitsNoNodeItself() throws Exception {
+  void removesANodeButChangesNoOperatorAndEnrollsNoNodeItself() throws Exception {
     for (List<Change> changes :
         List.of(
-            List.of(admit(EnrollmentKind.OPERATOR, browser)),
-            List.of(admit(EnrollmentKind.NODE, browser)),
+            List.of(enroll(EnrollmentKind.OPERATOR, browser)),
+            List.of(enroll(EnrollmentKind.NODE, browser)),
             revoke(EnrollmentKind.OPERATOR, mesh.operator))) {
       assertThatThrownBy(() -> propose(browser, changes))
           .hasMessageContaining("use the operator's key");

@@ -37,7 +37,7 @@ final class JoinHandlerTest {
 
   /** Threat model: the holder of a join token cannot "add more nodes than it has uses". */
   @Test
-  void aTokenAdmitsOneNodePerUse() throws Exception {
+  void aTokenEnrollsOneNodePerUse() throws Exception {
     TokenKey token = mesh.token(2, "region", "eu,us");
     mesh.join(token, joiner, "node-3", "region", "us");
 

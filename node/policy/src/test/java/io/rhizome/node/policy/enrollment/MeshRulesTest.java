@@ -36,7 +36,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void bootstrapAdmitsTheConfiguredNodesAndOperator() {
+  void bootstrapEnrollsTheConfiguredNodesAndOperator() {
     mesh.found();
 
     Enrollments now = mesh.enrollments();
@@ -83,7 +83,7 @@ final class MeshRulesTest {
 
   /**
    * Threat model: a caller of an open port cannot "write policy without an operator's signature".
-   * An admitted node cannot "write policy, except to replace its key or to leave".
+   * An enrolled node cannot "write policy, except to replace its key or to leave".
    */
   @Test
   void onlyOperatorsOfThisMeshWrite() throws Exception {
@@ -250,7 +250,7 @@ final class MeshRulesTest {
     assertThat(now.labels(next.nodeId())).containsEntry("region", "eu");
   }
 
-  /** Threat model: an admitted node cannot "change its own labels". */
+  /** Threat model: an enrolled node cannot "change its own labels". */
   @Test
   void aNodeChangesItsLabelsNeitherDirectlyNorWithANewKey() throws Exception {
     mesh.found();
@@ -269,7 +269,7 @@ final class MeshRulesTest {
   }
 
   /**
-   * Threat model: an admitted node cannot "write policy, except to replace its key or to leave".
+   * Threat model: an enrolled node cannot "write policy, except to replace its key or to leave".
    */
   @Test
   void aNodeRevokesItselfAndNoOtherAndChangesNothingBeside() throws Exception {

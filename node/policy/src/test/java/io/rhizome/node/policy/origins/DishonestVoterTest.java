@@ -99,15 +99,16 @@ class DishonestVoterTest {
   /** Threat model: a voter cannot "forge policy". */
   @Test
   void cannotAddAnOperatorWithAnyKeyThatItHas() {
-    List<Change> admission = List.of(SignedMesh.admission(OPERATOR, "thief", thief));
-    Proposal signedByNode = mesh.sign(mesh.first, Proof.By.NODE, admission);
+    List<Change> enrollment = List.of(SignedMesh.enrollment(OPERATOR, "thief", thief));
+    Proposal signedByNode = mesh.sign(mesh.first, Proof.By.NODE, enrollment);
     Proposal real = mesh.byOperator(Change.put(ROUTE, "{}", Change.ANY));
 
     assertVoid(signedByNode, "a node may leave or replace its own key");
-    assertVoid(mesh.sign(thief, Proof.By.OPERATOR, admission), "nobody enrolled its signer");
-    assertVoid(mesh.sign(mesh.first, Proof.By.OPERATOR, admission), "nobody enrolled its signer");
+    assertVoid(mesh.sign(thief, Proof.By.OPERATOR, enrollment), "nobody enrolled its signer");
+    assertVoid(mesh.sign(mesh.first, Proof.By.OPERATOR, enrollment), "nobody enrolled its signer");
     assertVoid(
-        new Proposal(real.id(), real.mesh(), real.basis(), admission, real.proof()), "no operator");
+        new Proposal(real.id(), real.mesh(), real.basis(), enrollment, real.proof()),
+        "no operator");
     assertRefused(
         PolicyImage.EMPTY,
         forced(mesh.store.image(), new Origin(signedByNode, null)),
@@ -242,7 +243,7 @@ class DishonestVoterTest {
   @Test
   void cannotUseTheKeyOfARevokedOperatorOrItsToken() {
     Identity former = mesh.identity("former");
-    mesh.commit(mesh.byOperator(SignedMesh.admission(OPERATOR, "former", former)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(OPERATOR, "former", former)));
     TokenKey token = mesh.token(former, 1);
     Origin backdated =
         mesh.verifier
@@ -328,24 +329,24 @@ class DishonestVoterTest {
                 ByteString.copyFrom(
                     ProtectionBody.in(held.snapshot()).orElseThrow().fingerprint().toArray()))
             .build();
-    List<Change> operator = List.of(SignedMesh.admission(OPERATOR, "thief", thief));
+    List<Change> operator = List.of(SignedMesh.enrollment(OPERATOR, "thief", thief));
     String ownRoot = ProtectionBody.of(List.of(SignedMesh.entry("thief", thief))).text();
     List<Change> root = List.of(Change.put(PolicySnapshot.PROTECTION, ownRoot, Change.ANY));
 
-    assertThatCode(() -> AdmissionExchange.checkAtJoin(token, answer(held)))
+    assertThatCode(() -> EnrollmentExchange.checkAtJoin(token, answer(held)))
         .doesNotThrowAnyException();
     for (List<Change> changes : List.of(operator, root)) {
       PolicyImage forged = forced(held, mesh.sign(thief, Proof.By.OPERATOR, changes));
-      assertThatThrownBy(() -> AdmissionExchange.checkAtJoin(token, answer(forged)))
+      assertThatThrownBy(() -> EnrollmentExchange.checkAtJoin(token, answer(forged)))
           .isInstanceOf(PolicyException.class);
-      assertThatThrownBy(() -> mesh.verifier.checkAdmissions(held, forged))
+      assertThatThrownBy(() -> mesh.verifier.checkEnrollments(held, forged))
           .isInstanceOf(PolicyException.class);
     }
   }
 
   private static JoinResponse answer(PolicyImage policy) {
     return JoinResponse.newBuilder()
-        .setAdmissions(ByteString.copyFrom(AdmissionExchange.encode(policy)))
+        .setEnrollments(ByteString.copyFrom(EnrollmentExchange.encode(policy)))
         .build();
   }
 

@@ -104,7 +104,7 @@ class HonestPolicyTest {
       commit(Change.delete(EnrollmentKind.TOKEN.key(tokens.remove(0).id()), Change.ANY));
     } else if (choice == 6) {
       Identity next = mesh.identity("o" + step);
-      commit(SignedMesh.admission(OPERATOR, "o" + step, next));
+      commit(SignedMesh.enrollment(OPERATOR, "o" + step, next));
       mesh.revoke(random.nextBoolean() ? next : operator, OPERATOR, operator);
       operator = next;
       tokens.clear();
@@ -139,7 +139,7 @@ class HonestPolicyTest {
         assertThatCode(() -> mesh.verifier.checkReceived(held, next))
             .as("seed %d, %d to %d", seed, from, to)
             .doesNotThrowAnyException();
-        assertThatCode(() -> mesh.verifier.checkAdmissions(held, next))
+        assertThatCode(() -> mesh.verifier.checkEnrollments(held, next))
             .as("seed %d, %d to %d", seed, from, to)
             .doesNotThrowAnyException();
       }

@@ -21,7 +21,7 @@ import io.rhizome.node.policy.enrollment.FleetExcerpts;
 import io.rhizome.node.policy.enrollment.TokenBody;
 import io.rhizome.node.policy.enrollment.TokenKey;
 import io.rhizome.node.policy.fleet.WaveSites;
-import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SiteSpecs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 /** A protected mesh with a head office, and the leaves ship-1 to ship-5 of one node each. */
 public final class SignedFleet {
   public static final FleetExcerpts.Rules RULES =
-      new FleetExcerpts.Rules(policy -> SiteTerms.of(policy)::isLeaf, WaveSites::findEnds);
+      new FleetExcerpts.Rules(policy -> SiteSpecs.of(policy)::isLeaf, WaveSites::findEnds);
   public static final ResourceKey SHIPS = new ResourceKey("Site", "ships");
 
   public final SignedMesh mesh;

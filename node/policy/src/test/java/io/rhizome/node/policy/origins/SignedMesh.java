@@ -123,7 +123,7 @@ public final class SignedMesh {
     return commit(byOperator(Change.delete(key, Change.ANY)));
   }
 
-  public static Change admission(EnrollmentKind kind, String name, Identity key) {
+  public static Change enrollment(EnrollmentKind kind, String name, Identity key) {
     return Change.put(kind.key(key.nodeId()), EntryBody.of(entry(name, key)), Change.ABSENT);
   }
 
@@ -162,7 +162,7 @@ public final class SignedMesh {
         id,
         store.snapshot().version(),
         List.of(
-            admission(EnrollmentKind.NODE, name, joiner),
+            enrollment(EnrollmentKind.NODE, name, joiner),
             Change.put(now.key(), body.withUses(body.uses() - 1).text(), now.version())),
         new Proof(
             Proof.By.TOKEN, token.id(), Bytes.of(statement), Bytes.of(token.sign(statement))));

@@ -25,7 +25,7 @@ import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.mesh.feature.UnaryReplies;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.identity.MeshKey;
 import io.rhizome.node.mesh.identity.MeshTls;
 import io.rhizome.node.mesh.transport.CallingPeer;
@@ -422,7 +422,7 @@ final class PairingTest {
               @Override
               public void finish(
                   FinishPairingRequest request, StreamObserver<FinishPairingResponse> out) {
-                UnaryReplies.send(
+                UnaryResponses.send(
                     service
                         .finish(CallingPeer.KEY.get(), request)
                         .thenApply(real -> real.toBuilder().setRound3(request.getRound3()).build()),

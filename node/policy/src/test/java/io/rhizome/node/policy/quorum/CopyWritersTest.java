@@ -35,7 +35,7 @@ final class CopyWritersTest {
     follower.save(new byte[] {1, 2, 3});
     assertThat(follower.append(new byte[] {4})).isTrue();
 
-    writers.admitVoter();
+    writers.allowVoter();
     writers.saveOfVoter(List.of(), PolicyImage.EMPTY, false);
     assertThat(follower.append(new byte[] {5})).isFalse();
   }

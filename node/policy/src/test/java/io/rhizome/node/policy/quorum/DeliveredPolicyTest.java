@@ -27,16 +27,16 @@ final class DeliveredPolicyTest {
     SignedMesh mesh = new SignedMesh(dir, true);
     Identity former = mesh.identity("former");
     Identity successor = mesh.identity("successor");
-    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "former", former)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "former", former)));
     Enrollments before = Enrollments.of(mesh.store.snapshot());
-    Change admission = SignedMesh.admission(EnrollmentKind.OPERATOR, "successor", successor);
-    PolicyImage delivered = mesh.commit(mesh.sign(former, Proof.By.OPERATOR, List.of(admission)));
+    Change enrollment = SignedMesh.enrollment(EnrollmentKind.OPERATOR, "successor", successor);
+    PolicyImage delivered = mesh.commit(mesh.sign(former, Proof.By.OPERATOR, List.of(enrollment)));
     // This node has the revocation, and has never seen the successor.
     Enrollments after =
         Enrollments.of(
             mesh.revoke(mesh.operator, EnrollmentKind.OPERATOR, former)
                 .snapshot()
-                .with(admission.key(), null));
+                .with(enrollment.key(), null));
 
     OriginSignatures signatures = mesh.verifier.signatures().orElseThrow();
     for (Identity signer : List.of(former, successor)) {

@@ -151,7 +151,7 @@ final class VirtualMember {
         node -> CompletableFuture.failedFuture(new ConnectException("nobody")),
         epochs,
         membership,
-        new AllAdmitted(),
+        new AllEnrolled(),
         policy -> policy,
         links,
         NodeRuntime.system());
@@ -196,7 +196,7 @@ final class VirtualMember {
     return new MembershipView(SELF, 1, members);
   }
 
-  private static final class AllAdmitted implements EnrolledMembers {
+  private static final class AllEnrolled implements EnrolledMembers {
     @Override
     public boolean isNode(NodeId id) {
       return true;

@@ -55,7 +55,7 @@ final class VoterPlannerTest {
   }
 
   private void startPlanner() {
-    // The last is not admitted any more.
+    // The last is not enrolled any more.
     EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries.subList(0, 4), List.of()));
     planner =
         new VoterPlanner(

@@ -2,7 +2,7 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.node.policy.raft.disk.LogForce;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,8 @@ final class CountedForce extends LogForce {
 
   CountedForce(VoterFailure failure) {
     super(
-        new LogRoom(Path.of(System.getProperty("java.io.tmpdir")), LogRoom.Reserve.NONE), failure);
+        new LogSpace(Path.of(System.getProperty("java.io.tmpdir")), LogSpace.Reserve.NONE),
+        failure);
   }
 
   @Override

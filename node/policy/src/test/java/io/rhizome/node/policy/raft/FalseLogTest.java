@@ -25,8 +25,8 @@ class FalseLogTest implements PolicyVerifier {
   private final PolicyFeed readers = new PolicyFeed(PolicyImage.EMPTY);
   private final List<Long> saved = new ArrayList<>();
   private final List<String> reports = new ArrayList<>();
-  private final ShownPolicy shown =
-      new ShownPolicy(
+  private final PolicyPublisher shown =
+      new PolicyPublisher(
           applied,
           readers,
           new VoterConfig.Verification(this, readers::image),

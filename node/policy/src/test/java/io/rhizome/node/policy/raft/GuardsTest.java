@@ -203,9 +203,9 @@ class GuardsTest {
     assertThat(answers).containsOnlyOnce(RaftResponse.Status.OK);
   }
 
-  /** Threat model: an admitted node cannot "give itself a vote". */
+  /** Threat model: an enrolled node cannot "give itself a vote". */
   @Test
-  void anAdmittedNodeWithoutAVoteIsRefusedWhateverItSends() {
+  void anEnrolledNodeWithoutAVoteIsRefusedWhateverItSends() {
     long term = voters.store(node(1)).status().term() + 1;
     InstallRequest install =
         InstallRequest.builder()
@@ -234,7 +234,7 @@ class GuardsTest {
     refused(STRANGER, "publish-1", append(STRANGER, term));
   }
 
-  /** Threat model: an admitted node cannot "vote, append, lead or leave in another node's name". */
+  /** Threat model: an enrolled node cannot "vote, append, lead or leave in another node's name". */
   @Test
   void aVoterCannotImpersonateAnother() {
     long term = voters.store(node(1)).status().term() + 1;

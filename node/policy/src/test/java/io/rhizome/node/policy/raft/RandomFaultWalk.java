@@ -3,7 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +63,7 @@ public final class RandomFaultWalk extends WalkedMesh {
         null,
         (voters, image) -> {},
         () -> Integer.MAX_VALUE,
-        LogRoom.Reserve.NONE,
+        LogSpace.Reserve.NONE,
         VoterConfig.Verification.NONE);
   }
 

@@ -14,7 +14,7 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.policy.raft.disk.LogRoom;
+import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +82,7 @@ public final class Voters implements AutoCloseable {
             ciphers.get(node),
             (voters, image) -> {},
             () -> Integer.MAX_VALUE,
-            LogRoom.Reserve.NONE,
+            LogSpace.Reserve.NONE,
             VoterConfig.Verification.NONE);
     AtomixPolicyStore store =
         AtomixPolicyStore.start(

@@ -21,13 +21,13 @@ class SitePatternsTest {
         key, new Resource(key, resources.size() + 1L, body.replace('\'', '"'), "operator", 0));
   }
 
-  private void admit(String site) {
+  private void enroll(String site) {
     put("Node", "at-" + site, "{'labels':{'site':'" + site + "'}}");
   }
 
   @Test
   void aSiteGetsItsOwnDocumentOrThatOfTheLongestPattern() {
-    List.of("hq", "ship-1", "ship-2", "ship-big-1").forEach(this::admit);
+    List.of("hq", "ship-1", "ship-2", "ship-big-1").forEach(this::enroll);
     put("Site", "all", "{'region':'sea','sites':'ship-*'}");
     put("Site", "big", "{'region':'deep','sites':'ship-big-*'}");
     put("Site", "ship-2", "{'region':'dock'}");
@@ -43,10 +43,10 @@ class SitePatternsTest {
   }
 
   @Test
-  void aSiteThatJoinsLaterIsNotAdmittedAtAnEarlierVersion() {
-    List.of("early", "late").forEach(this::admit);
+  void aSiteThatJoinsLaterIsNotEnrolledAtAnEarlierVersion() {
+    List.of("early", "late").forEach(this::enroll);
 
-    assertThat(SitePatterns.admittedSites(new PolicySnapshot(2, resources), 1))
+    assertThat(SitePatterns.enrolledSites(new PolicySnapshot(2, resources), 1))
         .containsExactly("early");
   }
 }

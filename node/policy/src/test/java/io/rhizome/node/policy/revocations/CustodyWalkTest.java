@@ -21,14 +21,14 @@ import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.enrollment.Founding;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.OperatorTrust;
 import io.rhizome.node.policy.enrollment.Proposals;
 import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.node.policy.origins.MeshVerifier;
-import io.rhizome.node.policy.origins.NewerPolicy;
 import io.rhizome.node.policy.origins.OperatorStatements;
 import io.rhizome.node.policy.origins.OriginSignatures;
+import io.rhizome.node.policy.origins.RecoveryCatchUp;
 import io.rhizome.node.policy.origins.SignedMesh;
 import io.rhizome.store.Digest;
 import java.util.ArrayList;
@@ -74,9 +74,9 @@ final class CustodyWalkTest {
       new Founding(
               MESH,
               List.of(
-                  SignedMesh.admission(EnrollmentKind.NODE, "office", voter),
-                  SignedMesh.admission(EnrollmentKind.OPERATOR, "first", keys.get(0)),
-                  SignedMesh.admission(EnrollmentKind.OPERATOR, "code", code)))
+                  SignedMesh.enrollment(EnrollmentKind.NODE, "office", voter),
+                  SignedMesh.enrollment(EnrollmentKind.OPERATOR, "first", keys.get(0)),
+                  SignedMesh.enrollment(EnrollmentKind.OPERATOR, "code", code)))
           .protectedBy(founders);
   private final Enrollments founded = Enrollments.of(founding.policy());
   private final AtomicLong epochInUse = new AtomicLong();
@@ -180,9 +180,9 @@ final class CustodyWalkTest {
   }
 
   private static boolean opens(Node node, Bundle bundle) {
-    Origin admission =
+    Origin enrollment =
         bundle.office.policy.origins().get(EnrollmentKind.OPERATOR.key(bundle.signer));
-    return node.members.trust().withAdmissions(admission).isOperator(bundle.signer.toString());
+    return node.members.trust().withEnrollments(enrollment).isOperator(bundle.signer.toString());
   }
 
   /**
@@ -287,37 +287,40 @@ final class CustodyWalkTest {
               changes));
     }
 
-    Identity admit(Identity signer) {
+    Identity enroll(Identity signer) {
       Identity key = keys.get(usedKeys++);
       commit(
-          signer, List.of(SignedMesh.admission(EnrollmentKind.OPERATOR, "key-" + usedKeys, key)));
+          signer, List.of(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "key-" + usedKeys, key)));
       return key;
     }
 
     void addKey() {
       spare.add(operator);
-      operator = admit(random.nextInt(4) == 0 ? code : operator);
+      operator = enroll(random.nextInt(4) == 0 ? code : operator);
     }
 
     void revokeSpareKeys() {
       List<Digest> kept = new ArrayList<>(models.stream().map(Model::id).toList());
-      Stream.of(operator, code).forEach(key -> kept.add(Handover.subjectOf(key.nodeId())));
-      Optional.ofNullable(office.epoch).ifPresent(epoch -> kept.add(Handover.subjectOf(epoch)));
+      Stream.of(operator, code).forEach(key -> kept.add(SignatureHandover.subjectOf(key.nodeId())));
+      Optional.ofNullable(office.epoch)
+          .ifPresent(epoch -> kept.add(SignatureHandover.subjectOf(epoch)));
       Collections.shuffle(spare, random);
       for (Identity key : spare) {
         PolicySnapshot policy = office.policy.snapshot();
         commit(
             operator,
-            new RevokedBody("old", "", Handover.sign(key.publicKey(), operator, kept))
+            new RevokedBody("old", "", SignatureHandover.sign(key.publicKey(), operator, kept))
                 .changes(policy, policy.get("Operator", key.nodeId().toString()).orElseThrow()));
       }
       revoked.addAll(spare);
       spare.clear();
     }
 
-    /** The key admits a stranger and signs a model. The operator then confirms only some models. */
+    /**
+     * The key enrolls a stranger and signs a model. The operator then confirms only some models.
+     */
     void leak(int ship) throws PolicyException {
-      spare.add(admit(operator));
+      spare.add(enroll(operator));
       distrusted.add(newModel(operator));
       if (random.nextBoolean()) {
         connect(ship);
@@ -359,7 +362,7 @@ final class CustodyWalkTest {
           .as("the restored office learns the key")
           .isTrue();
       epochInUse.set(peer.epochNumber());
-      recover(NewerPolicy.merge(office.policy, peer.policy, verifier), peer.epochNumber() + 1);
+      recover(RecoveryCatchUp.merge(office.policy, peer.policy, verifier), peer.epochNumber() + 1);
     }
 
     void connect(int ship) throws PolicyException {

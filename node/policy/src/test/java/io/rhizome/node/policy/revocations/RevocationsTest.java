@@ -29,12 +29,12 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.policy.RevocationRoom;
+import io.rhizome.node.policy.RevocationQuota;
 import io.rhizome.node.policy.enrollment.EnrollmentKind;
-import io.rhizome.node.policy.enrollment.Handover;
 import io.rhizome.node.policy.enrollment.MeshKeyBody;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.policy.enrollment.RevokedBody;
+import io.rhizome.node.policy.enrollment.SignatureHandover;
 import io.rhizome.node.policy.enrollment.TokenKey;
 import io.rhizome.node.policy.origins.SignedMesh;
 import io.rhizome.store.Digest;
@@ -71,7 +71,7 @@ final class RevocationsTest {
     dir = temporary;
     mesh = new SignedMesh(dir, true);
     alice = mesh.identity("alice");
-    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "alice", alice)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "alice", alice)));
     mesh.put(KEY, "{}");
     node = start();
   }
@@ -212,7 +212,7 @@ final class RevocationsTest {
     assertThat(voter.decide(other, 0, mesh.verifier)).isInstanceOf(Decision.Refused.class);
   }
 
-  /** Threat model: an admitted node cannot "forge a revocation". */
+  /** Threat model: an enrolled node cannot "forge a revocation". */
   @Test
   void refusesWhatNoOperatorSigned() {
     Proposal byNode =
@@ -230,18 +230,18 @@ final class RevocationsTest {
   @Test
   void whatANodeHasSeenFirstWins() {
     Identity accomplice = mesh.identity("accomplice");
-    Origin admission =
+    Origin enrollment =
         originOf(
             mesh.sign(
                 alice,
                 Proof.By.OPERATOR,
-                List.of(SignedMesh.admission(EnrollmentKind.OPERATOR, "b", accomplice))));
+                List.of(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "b", accomplice))));
 
     int taken =
         node.offer(
             originOf(revocation(mesh.operator, EnrollmentKind.OPERATOR, alice)),
             originOf(revocation(alice, EnrollmentKind.OPERATOR, mesh.operator)),
-            new Origin(deletion(accomplice), admission));
+            new Origin(deletion(accomplice), enrollment));
 
     assertThat(taken).isOne();
     assertThat(node.enrolled.isOperator(mesh.operator.nodeId())).isTrue();
@@ -253,7 +253,7 @@ final class RevocationsTest {
   void aNodeThatWasAwayFollowsTheReplacementOfAnOperator() throws IOException {
     Identity heir = mesh.identity("heir");
     RevokingNode present = new RevokingNode(mesh, dir.resolve("present"));
-    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "heir", heir)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "heir", heir)));
     mesh.revoke(mesh.operator, EnrollmentKind.NODE, mesh.second);
     mesh.revoke(heir, EnrollmentKind.OPERATOR, mesh.operator);
     mesh.commit(deletion(heir));
@@ -339,7 +339,7 @@ final class RevocationsTest {
   }
 
   @Test
-  void noMeshKeyIsMadeWhilePolicyAdmitsARevokedNode() {
+  void noMeshKeyIsMadeWhilePolicyEnrollsARevokedNode() {
     assertThat(failureOf(revocation(mesh.operator, EnrollmentKind.NODE, mesh.second)))
         .contains(HOLDS);
     ResourceKey second = EnrollmentKind.NODE.key(mesh.second.nodeId());
@@ -386,11 +386,11 @@ final class RevocationsTest {
     // A leader that has not seen the revocation commits it.
     mesh.commit(succession);
     mesh.commit(mesh.succession(next, last));
-    List<Boolean> admitted = new ArrayList<>();
-    node.enrolled.onChange(now -> admitted.add(now.isNode(last.nodeId())));
+    List<Boolean> enrolled = new ArrayList<>();
+    node.enrolled.onChange(now -> enrolled.add(now.isNode(last.nodeId())));
     node.catchUp();
 
-    assertThat(admitted).containsOnly(false);
+    assertThat(enrolled).containsOnly(false);
     assertThat(start().enrolled.isNode(last.nodeId())).isFalse();
     byte[] proof = node.revocations.proofFor(last.nodeId()).orElseThrow();
     assertThat(
@@ -415,7 +415,7 @@ final class RevocationsTest {
     assertThat(node.enrolled.isNode(next.nodeId())).isFalse();
   }
 
-  /** Threat model: an admitted node cannot "fill the set of revocations". */
+  /** Threat model: an enrolled node cannot "fill the set of revocations". */
   @Test
   void keepsOnlyTheFirstReplacementsOfOneNode() {
     Identity key = mesh.second;
@@ -441,9 +441,9 @@ final class RevocationsTest {
     assertThat(node.enrolled.isNode(next.nodeId())).isTrue();
   }
 
-  /** Threat model: an admitted node cannot "fill the set of revocations". */
+  /** Threat model: an enrolled node cannot "fill the set of revocations". */
   @Test
-  void takesOnlyOneSuccessionOfAnAdmittedKey() {
+  void takesOnlyOneSuccessionOfAnEnrolledKey() {
     Identity next = mesh.identity("next");
     Origin first = originOf(mesh.succession(mesh.second, next));
     Origin fork = originOf(mesh.succession(mesh.second, mesh.identity("fork")));
@@ -453,7 +453,7 @@ final class RevocationsTest {
     assertThat(node.offer(first, fork, further)).isOne();
   }
 
-  /** Threat model: an admitted node cannot "make another believe that it is revoked". */
+  /** Threat model: an enrolled node cannot "make another believe that it is revoked". */
   @Test
   void aNodeBelievesOnlyItsOwnSignedRevocation() {
     NodeId self = mesh.first.nodeId();
@@ -529,7 +529,7 @@ final class RevocationsTest {
     assertThat(node.offer(new Origin(deletion(mesh.operator), null))).isZero();
   }
 
-  private Proposal handingOver(Identity signer, Identity old, Handover handover) {
+  private Proposal handingOver(Identity signer, Identity old, SignatureHandover handover) {
     return mesh.sign(
         signer,
         Proof.By.OPERATOR,
@@ -547,9 +547,12 @@ final class RevocationsTest {
   @Test
   void theLargestHandoverFitsAndKeepsOnlyTrueSignaturesOfWhatItNames() {
     List<Digest> kept =
-        IntStream.range(0, Handover.MAX_KEPT).mapToObj(i -> Digest.sha256(new byte[i])).toList();
+        IntStream.range(0, SignatureHandover.MAX_KEPT)
+            .mapToObj(i -> Digest.sha256(new byte[i]))
+            .toList();
     mesh.commit(
-        handingOver(mesh.operator, alice, Handover.sign(alice.publicKey(), mesh.operator, kept)));
+        handingOver(
+            mesh.operator, alice, SignatureHandover.sign(alice.publicKey(), mesh.operator, kept)));
     node.catchUp();
 
     assertThat(trustsModel(alice, alice, kept.get(0))).isTrue();
@@ -560,14 +563,14 @@ final class RevocationsTest {
   @Test
   void aHandoverThatItsHeirDidNotSignKeepsNothing() {
     Digest model = Digest.sha256(new byte[0]);
-    Handover own = Handover.sign(alice.publicKey(), alice, List.of(model));
+    SignatureHandover own = SignatureHandover.sign(alice.publicKey(), alice, List.of(model));
     assertThat(
             node.offer(
                 originOf(
                     handingOver(
                         alice,
                         alice,
-                        new Handover(
+                        new SignatureHandover(
                             own.key(), mesh.operator.nodeId(), own.kept(), own.signature())))))
         .isOne();
 
@@ -575,14 +578,14 @@ final class RevocationsTest {
   }
 
   @Test
-  void anOperatorThatWasOnlyLearnedEndsWithTheKeyThatAdmittedIt() throws IOException {
+  void anOperatorThatWasOnlyLearnedEndsWithTheKeyThatEnrolledIt() throws IOException {
     Identity stranger = mesh.identity("stranger");
-    Origin admission =
+    Origin enrollment =
         originOf(
             mesh.sign(
                 alice,
                 Proof.By.OPERATOR,
-                List.of(SignedMesh.admission(EnrollmentKind.OPERATOR, "b", stranger))));
+                List.of(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "b", stranger))));
     NodeId nobody = mesh.identity("nobody").nodeId();
     node.offer(
         new Origin(
@@ -591,7 +594,7 @@ final class RevocationsTest {
                 Proof.By.OPERATOR,
                 List.of(
                     Change.delete(EnrollmentKind.OPERATOR.key(nobody), Change.ANY), ban(nobody))),
-            admission));
+            enrollment));
     assertThat(node.enrolled.isOperator(stranger.nodeId())).isTrue();
 
     node.offer(originOf(revocation(mesh.operator, EnrollmentKind.OPERATOR, alice)));
@@ -622,11 +625,11 @@ final class RevocationsTest {
             new PolicyImage(new PolicySnapshot(mesh.store.snapshot().version(), full), List.of()));
     Proposal more =
         mesh.byOperator(
-            SignedMesh.admission(EnrollmentKind.NODE, "a", mesh.first),
-            SignedMesh.admission(EnrollmentKind.NODE, "b", mesh.second));
+            SignedMesh.enrollment(EnrollmentKind.NODE, "a", mesh.first),
+            SignedMesh.enrollment(EnrollmentKind.NODE, "b", mesh.second));
     assertThat(voter.decide(more, 0)).isInstanceOf(Decision.Refused.class);
     PolicyImage before = voter.image();
-    for (ResourceKey mark : List.of(PolicySnapshot.UPGRADE_FINISHED, RevocationRoom.MARK)) {
+    for (ResourceKey mark : List.of(PolicySnapshot.UPGRADE_FINISHED, RevocationQuota.MARK)) {
       voter.restore(before);
       for (Proposal next :
           List.of(mesh.byOperator(Change.put(mark, retired.text(), Change.ABSENT)), more)) {
@@ -634,7 +637,8 @@ final class RevocationsTest {
       }
       assertThat(PolicyCodec.image(PolicyCodec.encode(voter.image())).snapshot().resources())
           .hasSize(PolicyLimits.MAX_RESOURCES + 3);
-      assertThat(voter.snapshot().isUpgradeFinished()).isEqualTo(!mark.equals(RevocationRoom.MARK));
+      assertThat(voter.snapshot().isUpgradeFinished())
+          .isEqualTo(!mark.equals(RevocationQuota.MARK));
     }
   }
 

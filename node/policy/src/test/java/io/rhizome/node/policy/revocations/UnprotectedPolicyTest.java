@@ -83,8 +83,8 @@ final class UnprotectedPolicyTest {
     Identity code = mesh.identity("code");
     mesh.commit(
         mesh.byOperator(
-            SignedMesh.admission(EnrollmentKind.OPERATOR, RecoveryCode.OPERATOR, code)));
-    Change restored = SignedMesh.admission(EnrollmentKind.OPERATOR, "new", mesh.identity("new"));
+            SignedMesh.enrollment(EnrollmentKind.OPERATOR, RecoveryCode.OPERATOR, code)));
+    Change restored = SignedMesh.enrollment(EnrollmentKind.OPERATOR, "new", mesh.identity("new"));
 
     assertTaken(mesh.sign(code, Proof.By.OPERATOR, List.of(restored)));
     assertRefused(mesh.byOperator(restored));

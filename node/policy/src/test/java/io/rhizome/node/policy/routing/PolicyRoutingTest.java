@@ -146,7 +146,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void aPlaceComesFromTheSiteThatTheMemberWasAdmittedTo() {
+  void aPlaceComesFromTheSiteThatTheMemberWasEnrolledTo() {
     policy.put(
         "Site",
         "plant-7",

@@ -301,7 +301,7 @@ final class SiteAccountsTest {
   }
 
   /**
-   * Threat model: an admitted node cannot "at a leaf, report traffic on a link that does not end at
+   * Threat model: an enrolled node cannot "at a leaf, report traffic on a link that does not end at
    * its site".
    */
   @Test

@@ -27,7 +27,7 @@ class CertificateIssuerTest {
   @TempDir Path dir;
 
   @Test
-  void certifiesAnAdmittedKeyOnlyWhileTheKeyOfTheAuthorityIsHere() throws Exception {
+  void certifiesAnEnrolledKeyOnlyWhileTheKeyOfTheAuthorityIsHere() throws Exception {
     Identity laptop = Identity.loadOrCreate(dir.resolve("node.key"));
     CertificateIssuer issuer = issuer(List.of(Roster.Entry.of("laptop", laptop, new TreeMap<>())));
     assertThat(issuer.issue(laptop.nodeId(), List.of("10.0.0.2"))).isEmpty();
@@ -59,7 +59,7 @@ class CertificateIssuerTest {
     assertThat(issuer.claimable(DESKTOP, List.of("10.0.0.1"))).containsExactly("10.0.0.1");
   }
 
-  private CertificateIssuer issuer(List<Roster.Entry> admitted) {
+  private CertificateIssuer issuer(List<Roster.Entry> enrolled) {
     Endpoint address = new Endpoint("10.0.0.1", 7700);
     Member desktop =
         new Member(
@@ -70,7 +70,7 @@ class CertificateIssuerTest {
             1);
     return new CertificateIssuer(
         dir.resolve(MeshAuthority.KEY_FILE),
-        () -> admitted,
+        () -> enrolled,
         () -> MembershipView.ofSorted(DESKTOP, 1, List.of(desktop)),
         InstantSource.system());
   }

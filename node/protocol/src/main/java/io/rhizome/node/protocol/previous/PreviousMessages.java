@@ -16,7 +16,7 @@ public final class PreviousMessages {
 
   private PreviousMessages() {}
 
-  /** Without these fields, a seed sends the admissions of all nodes, and no origins. */
+  /** Without these fields, a seed sends the enrollments of all nodes, and no origins. */
   public static JoinRequest.Builder joinRequest() {
     return JoinRequest.newBuilder().setTakesOrigins(true).setTakesNoFarNodes(true);
   }
@@ -32,7 +32,7 @@ public final class PreviousMessages {
   }
 
   /**
-   * Without these fields, a voter sends no origins, and a leaf gets the admissions of all nodes.
+   * Without these fields, a voter sends no origins, and a leaf gets the enrollments of all nodes.
    */
   public static FollowPolicyRequest.Builder followPolicyRequest() {
     return FollowPolicyRequest.newBuilder().setTakesOrigins(true).setTakesNoFarNodes(true);

@@ -3,9 +3,9 @@ package io.rhizome.node.serving.ingress;
 
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.memory.InFlightBytes;
-import io.rhizome.node.models.names.AnswerComparer;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.ModelNames.Target;
+import io.rhizome.node.models.names.ResponseComparer;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
 import io.rhizome.node.serving.dispatch.InboundRequest;
 import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
@@ -32,14 +32,14 @@ final class ShadowRun implements ResponseListener.Unary {
   private static final int MAX_ANSWER_BYTES = 4 << 20;
 
   private final Ingress.Dependencies parts;
-  private final AnswerComparer comparer;
+  private final ResponseComparer comparer;
   private final InboundRequest inbound;
   private final ResponseListener client;
   private final InFlightBytes.Hold hold;
 
   private ShadowRun(
       Ingress.Dependencies parts,
-      AnswerComparer comparer,
+      ResponseComparer comparer,
       InboundRequest inbound,
       ResponseListener client) {
     this.parts = parts;
@@ -52,7 +52,7 @@ final class ShadowRun implements ResponseListener.Unary {
   /** Returns {@code client} itself unless the request's trial compares answers. */
   static ResponseListener around(
       ResponseListener client, Ingress.Dependencies parts, InboundRequest inbound) {
-    AnswerComparer comparer = inbound.trial().comparer();
+    ResponseComparer comparer = inbound.trial().comparer();
     return comparer == null || !parts.serving().mayRepeat(inbound.request())
         ? client
         : new ShadowRun(parts, comparer, inbound, client);

@@ -7,8 +7,8 @@ import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.models.decisions.Copies;
+import io.rhizome.node.models.decisions.DecisionRegister;
 import io.rhizome.node.models.decisions.NameVersions;
-import io.rhizome.node.models.decisions.Register;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.names.TrialRequest;
@@ -148,7 +148,7 @@ final class ModelNamesTest {
             List.of(new Copies.Copy(1, Copies.Use.ACTIVE, Copies.Where.OWN_SITE, false, false)));
     NameVersions versions =
         new NameVersions(
-            new Register(List.of(), change -> {}), () -> Map.of("digits", away), () -> 0);
+            new DecisionRegister(List.of(), change -> {}), () -> Map.of("digits", away), () -> 0);
     names.decideBy(versions, () -> CompletableFuture.completedFuture(null));
     versions.switchAtOnce("digits", 2);
 

@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
  *                      a node; otherwise wait for the mesh, create a token and join
  * </pre>
  *
- * <p>A mesh lets a key that it has admitted join again, whatever became of the token.
+ * <p>A mesh lets a key that it has enrolled join again, whatever became of the token.
  */
 @Command(
     name = "prepare",

@@ -18,8 +18,8 @@ record JoinBinding(String mesh, String clients) {
    * Stays on loopback beside a seed on loopback, and otherwise listens on all interfaces.
    *
    * @param host the value of {@code --host}; empty if there is none
-   * @param seed the seed that admitted the node
-   * @param clientsOpen true if policy admits clients without keys; their ports then leave loopback
+   * @param seed the seed that enrolled the node
+   * @param clientsOpen true if policy enrolls clients without keys; their ports then leave loopback
    *     only on request
    */
   static JoinBinding choose(String host, Endpoint seed, boolean clientsOpen) {

@@ -52,7 +52,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome join}: creates a node directory and has a mesh admit the node. */
+/** {@code rhizome join}: creates a node directory and has a mesh enroll the node. */
 @Command(
     name = "join",
     description = {
@@ -222,11 +222,11 @@ public final class JoinCommand implements Callable<Integer> {
         ports.put(kind + ".port", String.valueOf(given.<Object>getValue()));
       }
     }
-    machine.join(name, host, ports, (dir, nodeName) -> admit(redeemer, dir, nodeName));
+    machine.join(name, host, ports, (dir, nodeName) -> enroll(redeemer, dir, nodeName));
     return service ? machine.runAsService() : machine.run();
   }
 
-  private PairedMachine.Admitted admit(CodeRedeemer redeemer, Path dir, String nodeName)
+  private PairedMachine.Enrolled enroll(CodeRedeemer redeemer, Path dir, String nodeName)
       throws IOException, InterruptedException {
     Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
     PrintWriter err = spec.commandLine().getErr();
@@ -241,7 +241,7 @@ public final class JoinCommand implements Callable<Integer> {
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
     noteUpgrades(joined.response());
-    return new PairedMachine.Admitted(
+    return new PairedMachine.Enrolled(
         joined.seed(),
         seeds(joinToken, joined),
         !noUpgrades && joined.response().getAllowsUpgrades());
@@ -284,7 +284,7 @@ public final class JoinCommand implements Callable<Integer> {
   }
 
   /** Asks under one name after another. */
-  private JoinClient.Joined requestAdmission(
+  private JoinClient.Joined requestEnrollment(
       JoinClient client, List<String> names, Map<String, String> claims) throws IOException {
     int last = names.size() - 1;
     for (int i = 0; ; ) {
@@ -318,10 +318,10 @@ public final class JoinCommand implements Callable<Integer> {
     NodeRuntime runtime = NodeRuntime.system();
     Tunnels tunnels = new Tunnels(System.getenv(), runtime);
     JoinClient.Joined joined =
-        requestAdmission(new JoinClient(identity, joinToken, tunnels, runtime), names, claims);
-    // An interrupted run may have been admitted under another of the names.
-    String admitted = saveEnrollments(dir, joined.response(), identity);
-    String nodeName = name.isEmpty() ? admitted : name;
+        requestEnrollment(new JoinClient(identity, joinToken, tunnels, runtime), names, claims);
+    // An interrupted run may have been enrolled under another of the names.
+    String enrolled = saveEnrollments(dir, joined.response(), identity);
+    String nodeName = name.isEmpty() ? enrolled : name;
     JoinBinding binding =
         JoinBinding.choose(advertised, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
@@ -416,7 +416,7 @@ public final class JoinCommand implements Callable<Integer> {
   private static String saveEnrollments(Path dir, JoinResponse response, Identity identity)
       throws IOException {
     Enrollments enrollments =
-        Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
+        Enrollments.of(PolicyCodec.image(response.getEnrollments().toByteArray()).snapshot());
     if (!enrollments.isNode(identity.nodeId())) {
       throw new IOException(
           "the mesh accepted the join but does not list this node as enrolled; try again");

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * @param advertise the advertised host, and the port for peers if it differs; empty to use the
  *     listen address, or the machine's
  * @param seeds mesh addresses to join through
- * @param allowsUpgrades true for a founder, and for a joiner whose admitting node has {@code
+ * @param allowsUpgrades true for a founder, and for a joiner whose enrolling node has {@code
  *     upgrades.allow}
  */
 record NodeYaml(

@@ -25,21 +25,21 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
   /** The most machines with one host name that get a number without being asked. */
   private static final int MAX_NAMESAKES = 50;
 
-  /** Has a mesh admit a node. */
+  /** Has a mesh enroll a node. */
   @FunctionalInterface
-  public interface Admission {
+  public interface Enrollment {
     /** Asks under this name, and stores the node's key and the mesh's members in the directory. */
-    Admitted request(Path directory, String name) throws IOException, InterruptedException;
+    Enrolled request(Path directory, String name) throws IOException, InterruptedException;
   }
 
   /**
-   * The result of an admission.
+   * The result of an enrollment.
    *
    * @param seed the address at which the mesh answered
    * @param seeds the addresses for the node's settings
-   * @param allowsUpgrades true if the admitting node takes upgrades from the mesh
+   * @param allowsUpgrades true if the enrolling node takes upgrades from the mesh
    */
-  public record Admitted(Endpoint seed, List<Endpoint> seeds, boolean allowsUpgrades) {}
+  public record Enrolled(Endpoint seed, List<Endpoint> seeds, boolean allowsUpgrades) {}
 
   public static PairedMachine ofThisUser(PrintWriter out) {
     return new PairedMachine(UserMesh.ofThisUser(), out);
@@ -56,14 +56,14 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
 
   /**
    * Joins a mesh. The node is made in another directory, so that a failure leaves no half of it. A
-   * later try uses the same key, which the mesh may have admitted already.
+   * later try uses the same key, which the mesh may have enrolled already.
    *
    * @param name empty for the host's name, which gets a number if it is taken
    * @param host the address to advertise; empty for the machine's current one
    * @param ports the values of {@code api.port}, {@code http.port} and {@code mesh.port} that the
    *     user chose
    */
-  public void join(String name, String host, Map<String, String> ports, Admission admission)
+  public void join(String name, String host, Map<String, String> ports, Enrollment enrollment)
       throws IOException, InterruptedException {
     requireVacant();
     UserMesh draft = new UserMesh(mesh.directory().resolveSibling("joining"));
@@ -71,9 +71,9 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
     String wanted = name.isEmpty() ? MachineName.ofThisHost() : name;
     for (int number = 1; ; number++) {
       String tried = number == 1 ? wanted : wanted + "-" + number;
-      Admitted admitted;
+      Enrolled enrolled;
       try {
-        admitted = admission.request(directory, tried);
+        enrolled = enrollment.request(directory, tried);
       } catch (JoinClient.RefusedException e) {
         if (e.isNameTaken() && name.isEmpty() && number < MAX_NAMESAKES) {
           continue;
@@ -87,14 +87,14 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               "",
               JoinBinding.choose(
                       host.isEmpty() ? "" : NodeConfig.Listen.parseAdvertised(host, 1).host(),
-                      admitted.seed(),
+                      enrolled.seed(),
                       false)
                   .mesh(),
               NodeYaml.PAIRED,
               host,
               FreePorts.choose(ports, FreePorts.USUAL.with(ports)),
-              admitted.seeds(),
-              admitted.allowsUpgrades());
+              enrolled.seeds(),
+              enrolled.allowsUpgrades());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
       DirectoryEntries.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
       out.println("joined as " + tried + "; after a restart of this machine, run: rhizome up");

@@ -12,7 +12,7 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.node.policy.resources.RouterSpec;
-import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.SiteFacts;
@@ -31,11 +31,11 @@ final class FixedPolicy implements SimulatedPolicy {
   private static final JsonMapper JSON = new JsonMapper();
 
   private final PolicySnapshot snapshot;
-  private final SiteTerms terms;
+  private final SiteSpecs terms;
 
   FixedPolicy(PolicySnapshot snapshot) {
     this.snapshot = snapshot;
-    this.terms = SiteTerms.of(snapshot);
+    this.terms = SiteSpecs.of(snapshot);
   }
 
   @Override

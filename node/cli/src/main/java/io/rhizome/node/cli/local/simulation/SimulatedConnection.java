@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.local.simulation;
 
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.node.mesh.link.LinkProfile;
 import io.rhizome.node.mesh.link.PathWatch;
 import io.rhizome.node.mesh.paths.PathFault;
@@ -129,15 +129,16 @@ final class SimulatedConnection {
       paths.reviewSoon();
     }
     long sentNanos = host.nowNanos();
-    Way way = paths.table.startTiming(sentNanos, path);
-    if (way != null) {
+    RelayPath relayPath = paths.table.startTiming(sentNanos, path);
+    if (relayPath != null) {
       echo(
           0,
           () ->
               paths
                   .table
-                  .ways()
-                  .onTimed(host.nowNanos(), host.membership(), way, host.nowNanos() - sentNanos));
+                  .relayPaths()
+                  .onTimed(
+                      host.nowNanos(), host.membership(), relayPath, host.nowNanos() - sentNanos));
     }
   }
 

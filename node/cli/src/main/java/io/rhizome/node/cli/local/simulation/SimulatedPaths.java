@@ -77,7 +77,8 @@ final class SimulatedPaths implements NodePaths {
   /** True if a waiting call should leave its path for another. */
   boolean isBetter(PeerPath other, PeerPath current, Predicate<NodeId> mayPass) {
     PathRanking ranking = ranking(other.peer(), mayPass).orElseThrow();
-    return table.isBetter(host.nowNanos(), other, current, ranking.toTry(), ranking.ways().lead());
+    return table.isBetter(
+        host.nowNanos(), other, current, ranking.toTry(), ranking.relayPaths().lead());
   }
 
   private Optional<PathRanking> ranking(NodeId peer, Predicate<NodeId> mayPass) {

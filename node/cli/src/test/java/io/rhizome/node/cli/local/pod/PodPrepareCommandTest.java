@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.local.setup.NestedCommand;
+import io.rhizome.node.keys.HostCertificates;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
@@ -114,7 +114,7 @@ final class PodPrepareCommandTest {
 
   private List<NodeId> renewers() throws Exception {
     String pem = Files.readString(node.resolve("identity").resolve(NodeCertificate.FILE));
-    return HostTerms.of(Pem.certificates(pem).get(0)).orElseThrow().renewers();
+    return HostCertificates.of(Pem.certificates(pem).get(0)).orElseThrow().renewers();
   }
 
   @Test

@@ -36,7 +36,7 @@ class PairedMachineTest {
 
   @Test
   void aJoinedMachineHasThePlaceAndTheSettingsOfTheFirst() throws Exception {
-    machine().join("", "", PORTS, this::admit);
+    machine().join("", "", PORTS, this::enroll);
 
     NodeConfig config = new FirstRun(mesh(), out).prepare(Map.of(), new TreeMap<>()).config();
 
@@ -52,11 +52,11 @@ class PairedMachineTest {
   void numbersHostsOfOneNameButNotANameThatTheUserChose() throws Exception {
     String host = MachineName.ofThisHost();
     taken.addAll(List.of(host, host + "-2", "attic"));
-    assertThatThrownBy(() -> machine().join("attic", "", PORTS, this::admit))
+    assertThatThrownBy(() -> machine().join("attic", "", PORTS, this::enroll))
         .hasMessageContaining("'attic' is taken");
     assertThat(mesh().directory()).doesNotExist();
 
-    machine().join("", "", PORTS, this::admit);
+    machine().join("", "", PORTS, this::enroll);
 
     assertThat(NodeConfig.load(mesh().settings(), Map.of(), new TreeMap<>()).name())
         .isEqualTo(host + "-3");
@@ -168,14 +168,14 @@ class PairedMachineTest {
             "Description=Rhizome client");
   }
 
-  private PairedMachine.Admitted admit(Path directory, String name) throws IOException {
+  private PairedMachine.Enrolled enroll(Path directory, String name) throws IOException {
     assertThat(directory).isDirectory();
     if (taken.contains(name)) {
       String why = "the name '%s' is taken, by Node/x; choose another".formatted(name);
       throw new JoinClient.RefusedException(
           why, Status.PERMISSION_DENIED.withDescription(why).asRuntimeException());
     }
-    return new PairedMachine.Admitted(SEED, List.of(SEED), true);
+    return new PairedMachine.Enrolled(SEED, List.of(SEED), true);
   }
 
   private UserMesh mesh() {

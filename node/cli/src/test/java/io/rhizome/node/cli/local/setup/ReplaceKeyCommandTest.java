@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Node 1 is stopped and gets a new key. Node 2 is the voter and applies the real admission rules.
+ * Node 1 is stopped and gets a new key. Node 2 is the voter and applies the real enrollment rules.
  */
 class ReplaceKeyCommandTest {
   @TempDir Path dir;
@@ -103,7 +103,7 @@ class ReplaceKeyCommandTest {
             new MeshRules(founding.mesh(), founding, change -> {}, () -> 0),
             () -> 0);
     policy.propose(founding.proposal(old, 0, new Random(1))).toCompletableFuture().join();
-    new EnrollmentFile(StateDirectory.open(node.resolve("policy"))).save(admissions());
+    new EnrollmentFile(StateDirectory.open(node.resolve("policy"))).save(enrollments());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(
@@ -149,7 +149,7 @@ class ReplaceKeyCommandTest {
                 new PolicyException(PolicyException.Code.UNKNOWN, "the answer is lost")));
   }
 
-  private Enrollments admissions() {
+  private Enrollments enrollments() {
     return Enrollments.of(policy.snapshot());
   }
 
@@ -161,8 +161,8 @@ class ReplaceKeyCommandTest {
   private void hasItsNewKey() throws Exception {
     Identity now = Identity.load(node.resolve("identity/node.key"));
     assertThat(now.nodeId()).isNotEqualTo(old.nodeId());
-    assertThat(admissions().name(now.nodeId())).contains("node-1");
-    assertThat(admissions().isNode(old.nodeId())).isFalse();
+    assertThat(enrollments().name(now.nodeId())).contains("node-1");
+    assertThat(enrollments().isNode(old.nodeId())).isFalse();
     assertThat(
             new EnrollmentFile(StateDirectory.open(node.resolve("policy")))
                 .load()
@@ -195,7 +195,7 @@ class ReplaceKeyCommandTest {
     losesTheAnswer = true;
     assertThat(replace().err()).contains("the answer is lost");
     assertThat(Identity.load(node.resolve("identity/node.key")).nodeId()).isEqualTo(old.nodeId());
-    assertThat(admissions().isNode(old.nodeId())).as("the mesh has taken it").isFalse();
+    assertThat(enrollments().isNode(old.nodeId())).as("the mesh has taken it").isFalse();
 
     losesTheAnswer = false;
     CliRun again = replace();

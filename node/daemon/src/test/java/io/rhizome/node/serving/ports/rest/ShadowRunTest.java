@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.Patience;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.models.names.AnswerComparer;
+import io.rhizome.node.models.names.ResponseComparer;
 import io.rhizome.node.models.names.VersionSteering;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The second run of a request whose answers a rollout compares. Both versions are version 3. */
-final class ShadowRunTest implements VersionSteering, AnswerComparer {
+final class ShadowRunTest implements VersionSteering, ResponseComparer {
   private static final String TENSORS =
       "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[7]}]}";
 
@@ -105,7 +105,7 @@ final class ShadowRunTest implements VersionSteering, AnswerComparer {
   }
 
   @Override
-  public AnswerComparer comparer() {
+  public ResponseComparer comparer() {
     return this;
   }
 

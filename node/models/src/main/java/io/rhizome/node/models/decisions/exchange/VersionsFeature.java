@@ -12,7 +12,7 @@ import io.rhizome.node.mesh.cluster.ThisNode;
 import io.rhizome.node.mesh.feature.Feature;
 import io.rhizome.node.mesh.members.KnownMembers;
 import io.rhizome.node.mesh.transport.LinkProfiles;
-import io.rhizome.node.models.ModelActs;
+import io.rhizome.node.models.ModelChangeListener;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.Copies;
 import io.rhizome.node.models.decisions.Decisions;
@@ -112,7 +112,7 @@ public final class VersionsFeature implements Feature {
     versions.findAliasesBy(vectors::aliasesOf);
     driver = shutdown.add(runtime.rounds("versions", new Rounds()));
     names.decideBy(versions, decisions::heard);
-    models.setActs(new Acts());
+    models.setChangeListener(new NameUpdates());
     placement.onRulesChange(
         () -> {
           driver.execute(copies::onPolicyChange);
@@ -256,7 +256,7 @@ public final class VersionsFeature implements Feature {
     driver.close();
   }
 
-  private final class Acts implements ModelActs {
+  private final class NameUpdates implements ModelChangeListener {
     @Override
     public void onPushed(String model, long version) {
       versions.onPushed(model, version);

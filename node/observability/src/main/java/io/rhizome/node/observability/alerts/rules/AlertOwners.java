@@ -106,7 +106,7 @@ public final class AlertOwners {
         .distinct();
   }
 
-  /** True if a node is admitted and in reach. */
+  /** True if a node is enrolled and in reach. */
   public boolean isPresent(NodeId node) {
     return reports.node(node).filter(ReportingNode::present).isPresent();
   }

@@ -3,7 +3,7 @@ package io.rhizome.node.observability.alerts.rules;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.error.ErrorCode;
-import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.events.PipelineSighting;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
@@ -125,18 +125,18 @@ public final class AlertRule {
   }
 
   /** Describes a sighting if the rule is enabled and selects it. */
-  public Optional<Problem> check(Sighting seen) {
+  public Optional<Problem> check(PipelineSighting seen) {
     JsonNode event = spec.path(EVENT);
-    Sighting.Type type = seen.type();
+    PipelineSighting.Type type = seen.type();
     boolean selected =
         event.path("pipeline").asText().equals(seen.pipeline())
             && isEnabled()
             && (sites.isEmpty() || sites.contains(seen.site()))
             && (event.has("type")
                 ? event.path("type").asText().equals(type.text())
-                : type != Sighting.Type.LEFT)
-            && allows(event.path("zone"), type == Sighting.Type.CROSSED ? "" : seen.place())
-            && allows(event.path("line"), type == Sighting.Type.CROSSED ? seen.place() : "")
+                : type != PipelineSighting.Type.LEFT)
+            && allows(event.path("zone"), type == PipelineSighting.Type.CROSSED ? "" : seen.place())
+            && allows(event.path("line"), type == PipelineSighting.Type.CROSSED ? seen.place() : "")
             && allows(event.path("direction"), seen.direction())
             && (!event.has("labels")
                 || event.path("labels").valueStream().anyMatch(one -> allows(one, seen.label())));
@@ -147,7 +147,7 @@ public final class AlertRule {
     return wanted.isMissingNode() || wanted.asText().equals(value);
   }
 
-  private Problem describe(Sighting seen) {
+  private Problem describe(PipelineSighting seen) {
     String place = cut(seen.place());
     String deed =
         switch (seen.type()) {

@@ -48,7 +48,7 @@ public final class ExpectedOutages {
           ProblemKind.PIPELINE_SINK,
           ProblemKind.PIPELINE_ESCALATION);
 
-  /** The windows of all sites. Reading them parses every admission, so it waits for an alert. */
+  /** The windows of all sites. Reading them parses every enrollment, so it waits for an alert. */
   private final Supplier<Map<String, List<TimeWindow>>> windows;
 
   ExpectedOutages(PolicySnapshot policy) {

@@ -50,7 +50,7 @@ final class FollowerCursor {
   private int marksHash;
   private boolean sentDigest;
 
-  /** The shared admissions at the last digest or image; null before the first. */
+  /** The shared enrollments at the last digest or image; null before the first. */
   private @Nullable Set<ResourceKey> comparedShared;
 
   FollowerCursor(
@@ -152,7 +152,7 @@ final class FollowerCursor {
   }
 
   /**
-   * Ends a run of blank versions if that is due. A digest follows if other admissions are shared.
+   * Ends a run of blank versions if that is due. A digest follows if other enrollments are shared.
    */
   private Optional<FollowPolicyResponse> confirm(ExcerptIndex index, long announced) {
     boolean compares = !index.shared().equals(comparedShared);

@@ -26,9 +26,9 @@ final class FollowerStream {
   private final PolicyStore store;
   private final VotingEpoch epoch;
   private final ServerCallStreamObserver<FollowPolicyResponse> follower;
-  private final Supplier<FeedPace> pace;
+  private final Supplier<FeedHeartbeat> pace;
   private final FollowerCursor cursor;
-  private FeedPace announced = FeedPace.USUAL;
+  private FeedHeartbeat announced = FeedHeartbeat.USUAL;
   private long announcedVersion;
   private int quietSeconds;
 
@@ -39,7 +39,7 @@ final class FollowerStream {
       PolicyStore store,
       VotingEpoch epoch,
       FollowerCursor cursor,
-      Supplier<FeedPace> pace,
+      Supplier<FeedHeartbeat> pace,
       ServerCallStreamObserver<FollowPolicyResponse> follower) {
     this.store = store;
     this.epoch = epoch;
@@ -90,7 +90,7 @@ final class FollowerStream {
     }
     Voters voters = voters(status, statement);
     // A change may limit the age of policy, so it must not find the follower's policy old.
-    boolean confirmsChange = !announced.equals(FeedPace.USUAL);
+    boolean confirmsChange = !announced.equals(FeedHeartbeat.USUAL);
     // A follower that knows where a run of records ends shows none of the states on the way.
     boolean beginsRun = status.version() - cursor.sent() > 1;
     boolean announces =

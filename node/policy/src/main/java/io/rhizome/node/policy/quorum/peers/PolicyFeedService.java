@@ -39,7 +39,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   private final NodeId self;
   private final PolicyStore store;
   private final VotingEpoch epoch;
-  private final Function<NodeId, FeedPace> pace;
+  private final Function<NodeId, FeedHeartbeat> pace;
   private final Predicate<NodeId> atLeaf;
   private final Function<PolicyImage, Optional<ExcerptIndex>> indexes;
   private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
@@ -57,7 +57,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       NodeId self,
       PolicyStore store,
       VotingEpoch epoch,
-      Function<NodeId, FeedPace> pace,
+      Function<NodeId, FeedHeartbeat> pace,
       Predicate<NodeId> atLeaf,
       Function<PolicyImage, Optional<ExcerptIndex>> indexes,
       ScheduledExecutorService thread) {

@@ -21,14 +21,14 @@ import java.util.stream.Stream;
 public class LogForce {
   private static final Pattern SEGMENT = Pattern.compile("policy-\\d+\\.log");
 
-  private final LogRoom room;
+  private final LogSpace room;
   private final Path directory;
   private final VoterFailure failure;
   private Optional<Path> known = Optional.empty();
   private long forcedIndex;
   private long replacements;
 
-  public LogForce(LogRoom room, VoterFailure failure) {
+  public LogForce(LogSpace room, VoterFailure failure) {
     this.room = room;
     this.directory = room.directory();
     this.failure = failure;

@@ -50,7 +50,7 @@ import io.rhizome.node.policy.origins.SignedFleet;
 import io.rhizome.node.policy.origins.SignedMesh;
 import io.rhizome.node.policy.quorum.PolicyCopyFile;
 import io.rhizome.node.policy.resources.SitePatterns;
-import io.rhizome.node.policy.sites.SiteTerms;
+import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,7 +98,7 @@ final class FarNodesFeedTest {
     StateDirectory files = StateDirectory.open(dir.resolve("policy"));
     copy = PolicyCopyFile.copyIn(files);
     Epochs epochs = new Epochs(mesh.id, epoch -> true, PolicyCopyFile.epochIn(files));
-    FeedPace rare = new FeedPace(3_600, Duration.ofHours(1));
+    FeedHeartbeat rare = new FeedHeartbeat(3_600, Duration.ofHours(1));
     server =
         InProcessServerBuilder.forName("far-nodes")
             .directExecutor()
@@ -109,7 +109,7 @@ final class FarNodesFeedTest {
                     mesh.store,
                     new VotingEpoch(epochs, () -> ""),
                     any -> rare,
-                    any -> SiteTerms.of(mesh.store.snapshot()).takesExcerpt("ship-1"),
+                    any -> SiteSpecs.of(mesh.store.snapshot()).takesExcerpt("ship-1"),
                     fleet.excerpts(() -> voters)::of,
                     thread))
             .build()
@@ -171,7 +171,7 @@ final class FarNodesFeedTest {
   }
 
   @Test
-  void savesAllAdmissionsOfABundleWhileItHasNoVoter() throws IOException {
+  void savesAllEnrollmentsOfABundleWhileItHasNoVoter() throws IOException {
     server.shutdownNow();
     mesh.commit(mesh.succession(fleet.ship(2), mesh.identity("successor")));
     PolicyImage delivered = new PolicyExcerpt(ship).of(mesh.put(KEY, "{}"));
@@ -227,7 +227,7 @@ final class FarNodesFeedTest {
   }
 
   @Test
-  void getsTheAdmissionsOfASiteWhileThatHasAVoter() throws IOException {
+  void getsTheEnrollmentsOfASiteWhileThatHasAVoter() throws IOException {
     NodeId voter = fleet.ship(2).nodeId();
 
     voters = List.of(mesh.first.nodeId(), voter);
@@ -247,7 +247,7 @@ final class FarNodesFeedTest {
   }
 
   @Test
-  void getsAllAdmissionsWhileItIsNoLeaf() {
+  void getsAllEnrollmentsWhileItIsNoLeaf() {
     String ships = mesh.resource(SignedFleet.SHIPS).body();
     mesh.commit(mesh.succession(fleet.ship(2), mesh.identity("successor")));
     await().until(() -> enrolled.current().revoked(fleet.ship(2).nodeId()).isPresent());
@@ -316,7 +316,7 @@ final class FarNodesFeedTest {
 
   /** The documents state these sizes. */
   @Test
-  void storesNoMoreAtFiveThousandAdmissionsThanAtFifty() throws IOException, PolicyException {
+  void storesNoMoreAtFiveThousandEnrollmentsThanAtFifty() throws IOException, PolicyException {
     PolicyImage large = grownTo(5_000);
 
     long atFifty = storedBytes(grownTo(50));
@@ -329,7 +329,7 @@ final class FarNodesFeedTest {
   }
 
   @Test
-  void neitherItsCopyNorItsBundleGrowsWithTheAdmissionsThatAnOperatorHasChanged()
+  void neitherItsCopyNorItsBundleGrowsWithTheEnrollmentsThatAnOperatorHasChanged()
       throws IOException, PolicyException {
     PolicyImage large = withLimitedRights(grownTo(5_000));
 
@@ -357,7 +357,7 @@ final class FarNodesFeedTest {
                         node.version()))
             .toList();
     PolicyMachine machine = new PolicyMachine(whole);
-    for (List<Change> part : ExcerptIndex.splitAdmissions(changes)) {
+    for (List<Change> part : ExcerptIndex.splitEnrollments(changes)) {
       Proposal proposal = mesh.sign(mesh.operator, Proof.By.OPERATOR, part);
       machine.replay(
           new PolicyRecord(
@@ -374,11 +374,11 @@ final class FarNodesFeedTest {
   /**
    * Copies one real join. The copies' signatures are invalid, which shows that a leaf checks none.
    */
-  private PolicyImage grownTo(int admissions) {
+  private PolicyImage grownTo(int enrollments) {
     PolicyMachine machine = new PolicyMachine(mesh.store.image());
     Origin join = Objects.requireNonNull(mesh.store.image().origins().get(keyOf(fleet.ship(5))));
     String body = mesh.resource(keyOf(fleet.ship(5))).body();
-    for (int number = machine.snapshot().list("Node").size(); number < admissions; number++) {
+    for (int number = machine.snapshot().list("Node").size(); number < enrollments; number++) {
       NodeId node = NodeId.of(ByteBuffer.allocate(NodeId.BYTES).putInt(number).array());
       List<Change> changes =
           List.of(

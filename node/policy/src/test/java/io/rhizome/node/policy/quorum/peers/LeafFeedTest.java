@@ -116,7 +116,7 @@ final class LeafFeedTest {
                     VOTER,
                     voter,
                     new VotingEpoch(epochs, () -> ""),
-                    any -> FeedPace.USUAL,
+                    any -> FeedHeartbeat.USUAL,
                     any -> atLeaf,
                     any -> Optional.empty(),
                     thread))
@@ -221,7 +221,7 @@ final class LeafFeedTest {
 
   /** The documents state these sizes. */
   @Test
-  void holdsOnlyTheAdmissionOfEachOfFiveThousandNodes() {
+  void holdsOnlyTheEnrollmentOfEachOfFiveThousandNodes() {
     PolicyMachine fleet = new PolicyMachine(PolicyImage.EMPTY);
     for (int number = 2; number < 5_002; number++) {
       String entry =

@@ -60,7 +60,7 @@ class PolicyFeedServiceTest {
       new InMemoryPolicyStore(VOTER, PolicyFeedServiceTest::denyMallory, () -> 5);
   private final ManagedChannel channel =
       InProcessChannelBuilder.forName("policy-feed").directExecutor().build();
-  private volatile FeedPace pace = FeedPace.USUAL;
+  private volatile FeedHeartbeat pace = FeedHeartbeat.USUAL;
   private final PolicyFeedService feed =
       new PolicyFeedService(
           VOTER, voter, NO_EPOCH, any -> pace, any -> false, any -> Optional.empty(), thread);
@@ -201,7 +201,7 @@ class PolicyFeedServiceTest {
 
   @Test
   void changesArriveAtOnceBetweenRareHeartbeats() throws IOException {
-    pace = new FeedPace(3_600, Duration.ofHours(1));
+    pace = new FeedHeartbeat(3_600, Duration.ofHours(1));
     FollowerPolicyStore follower = follower();
     await().until(() -> follower.status().expectedAgeNanos() == Duration.ofHours(1).toNanos());
 
@@ -209,7 +209,7 @@ class PolicyFeedServiceTest {
 
     await().until(() -> follower.snapshot().version() == 3);
     assertThat(follower.status().overdueNanos()).isZero();
-    pace = FeedPace.USUAL;
+    pace = FeedHeartbeat.USUAL;
     await().until(() -> follower.status().expectedAgeNanos() == 0);
   }
 
@@ -217,10 +217,12 @@ class PolicyFeedServiceTest {
   void heartbeatsAreRareOnlyOnMeteredLinksAndWithinTheMaximumAge() {
     LinkProfile priced = new LinkProfile(true, false, 0);
 
-    assertThat(FeedPace.on(priced, Long.MAX_VALUE).seconds()).isEqualTo(30);
-    assertThat(FeedPace.on(priced, Duration.ofSeconds(15).toNanos()).seconds()).isEqualTo(5);
-    assertThat(FeedPace.on(priced, Duration.ofSeconds(2).toNanos())).isEqualTo(FeedPace.USUAL);
-    assertThat(FeedPace.on(LinkProfile.UNKNOWN, Long.MAX_VALUE)).isEqualTo(FeedPace.USUAL);
+    assertThat(FeedHeartbeat.on(priced, Long.MAX_VALUE).seconds()).isEqualTo(30);
+    assertThat(FeedHeartbeat.on(priced, Duration.ofSeconds(15).toNanos()).seconds()).isEqualTo(5);
+    assertThat(FeedHeartbeat.on(priced, Duration.ofSeconds(2).toNanos()))
+        .isEqualTo(FeedHeartbeat.USUAL);
+    assertThat(FeedHeartbeat.on(LinkProfile.UNKNOWN, Long.MAX_VALUE))
+        .isEqualTo(FeedHeartbeat.USUAL);
   }
 
   /** Without heartbeats, a follower could not distinguish an idle feed from a dead connection. */

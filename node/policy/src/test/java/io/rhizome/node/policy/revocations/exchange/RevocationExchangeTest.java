@@ -129,7 +129,7 @@ final class RevocationExchangeTest {
     EpochStatement epoch =
         new EpochStatement(mesh.id, 1, mesh.first.nodeId(), mesh.operator.nodeId(), Bytes.EMPTY);
     (returningCalls ? calleeEpochs : callerEpochs).learnEpoch(epoch);
-    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "heir", heir)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "heir", heir)));
     mesh.revoke(heir, EnrollmentKind.OPERATOR, mesh.operator);
     (returningCalls ? callee : caller).catchUp();
 
@@ -156,7 +156,7 @@ final class RevocationExchangeTest {
     Identity heir = mesh.identity("heir");
     ResourceKey key = new ResourceKey("ApiKey", "k-" + "-".repeat(64) + 0);
     mesh.put(key, "{}");
-    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "heir", heir)));
+    mesh.commit(mesh.byOperator(SignedMesh.enrollment(EnrollmentKind.OPERATOR, "heir", heir)));
     caller.offer(deletion("ApiKey", "k-"));
     mesh.revoke(heir, EnrollmentKind.OPERATOR, mesh.operator);
     callee.catchUp();

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.ways.Way;
+import io.rhizome.gossip.swim.paths.RelayPath;
 import io.rhizome.node.mesh.paths.PathTable;
 import io.rhizome.node.models.placement.Failover;
 import io.rhizome.node.policy.routing.Routing;
@@ -274,7 +274,7 @@ public final class ClusterViewBuilder {
               suspect,
               paths.reachability(nowNanos, index.members, member),
               member.rttNanos(),
-              paths.ways().isBehindMeteredLink(index.members, member)
+              paths.relayPaths().isBehindMeteredLink(index.members, member)
                   ? placeAlongWay(member)
                   : place(member)));
     }
@@ -284,7 +284,8 @@ public final class ClusterViewBuilder {
       Member from = index.members.members().getOrDefault(self(), member);
       Place place = place(member).withLink(LinkState.OPEN);
       double pricePerGb = 0;
-      for (NodeId id : new Way(paths.way(nowNanos, index.members, member), member.id()).nodes()) {
+      for (NodeId id :
+          new RelayPath(paths.relayPath(nowNanos, index.members, member), member.id()).nodes()) {
         Member next = index.members.members().getOrDefault(id, from);
         pricePerGb += routing.place(next, from).pricePerGb();
         if (place.link() == LinkState.OPEN) {
