@@ -41,15 +41,26 @@ public final class TextReader extends Reader {
     Arrays.fill(into, offset, offset + length, UNFILLED);
     try {
       int count = text.read(into, offset, length);
-      for (int i = 0; i < count; i++) {
-        advance(into[offset + i]);
-      }
+      advance(into, offset, offset + count);
       return count;
     } catch (CharacterCodingException e) {
       for (int i = 0; i < length && into[offset + i] != UNFILLED; i++) {
         advance(into[offset + i]);
       }
       throw new NotTextException(line, "is not text in UTF-8 at column " + (column + 1));
+    }
+  }
+
+  /** Counts the characters between control characters together, since a table has millions. */
+  private void advance(char[] read, int from, int end) throws NotTextException {
+    int counted = from;
+    for (int i = from; i < end; i++) {
+      if (read[i] <= '\r' || i == end - 1) {
+        column += i - counted;
+        previous = i == counted ? previous : read[i - 1];
+        advance(read[i]);
+        counted = i + 1;
+      }
     }
   }
 

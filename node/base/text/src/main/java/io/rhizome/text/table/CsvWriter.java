@@ -15,11 +15,13 @@ public final class CsvWriter {
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\t\n]]");
   private static final Pattern SPACE = Pattern.compile(" ");
 
+  private static final int USUAL_CELL_CHARACTERS = 16;
+
   private CsvWriter() {}
 
   /** Prints a row of cells that {@link #text} or {@link #values} made. */
   public static void row(PrintWriter out, List<String> cells) {
-    StringBuilder row = new StringBuilder();
+    StringBuilder row = new StringBuilder(USUAL_CELL_CHARACTERS * cells.size());
     for (int i = 0; i < cells.size(); i++) {
       row.append(i == 0 ? "" : ",").append(quote(cells.get(i)));
     }
