@@ -177,6 +177,14 @@ public final class TableRequests {
           source.first() > 0 && !values.isEmpty() ? values.get(0) : TensorNumbers.of(tensor));
     }
     boolean fits = first.stride() == width && first.tensor().datatype() == input.datatype();
+    if (fits && input.datatype() == Datatype.FP64) {
+      checkMatrix(first.tensor().data(), columns, rows);
+      return new Tensor(
+          input.name(),
+          input.datatype(),
+          List.of((long) rows, (long) width),
+          first.tensor().data());
+    }
     ByteBuffer data =
         fits
             ? first.tensor().data()
@@ -194,6 +202,18 @@ public final class TableRequests {
       }
     }
     return new Tensor(input.name(), input.datatype(), List.of((long) rows, (long) width), data);
+  }
+
+  /** Checks a matrix that needs no conversion, without boxing each of its numbers. */
+  private static void checkMatrix(ByteBuffer data, List<TableColumn> columns, int rows)
+      throws InferenceException {
+    ByteBuffer numbers = data.slice().order(ByteOrder.LITTLE_ENDIAN);
+    TableColumn[] each = columns.toArray(TableColumn[]::new);
+    for (int row = 0; row < rows; row++) {
+      for (TableColumn column : each) {
+        column.checkNumber(numbers.getDouble(), row);
+      }
+    }
   }
 
   private static double real(TableColumn column, Number value, int row) throws InferenceException {
