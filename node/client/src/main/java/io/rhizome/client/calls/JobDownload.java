@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -58,12 +59,10 @@ public final class JobDownload {
   private static void passOn(JobResult block, Sink sink) throws IOException {
     sink.accept(block.toBuilder().clearFollowing().build());
     int item = block.getItem();
-    for (ModelInferResponse own : block.getFollowingList()) {
-      ModelInferResponse.Builder answer =
-          block.getAnswer().toBuilder()
-              .setId(own.getId())
-              .clearRawOutputContents()
-              .addAllRawOutputContents(own.getRawOutputContentsList());
+    ModelInferResponse common =
+        block.getAnswer().toBuilder().clearId().clearRawOutputContents().build();
+    for (ByteString own : block.getFollowingList()) {
+      ModelInferResponse.Builder answer = common.toBuilder().mergeFrom(own);
       sink.accept(JobResult.newBuilder().setItem(++item).setAnswer(answer).build());
     }
   }

@@ -9,6 +9,7 @@ import io.rhizome.client.previous.PreviousUploads;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobItems;
+import io.rhizome.v1.JobRequest;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
@@ -33,6 +34,12 @@ public final class JobUpload {
   private final CallRetries retries;
   private boolean resuming;
   private int arrived;
+
+  /**
+   * True from an announcement to the first attempt. An opening store may not tell the count again.
+   */
+  private boolean isArrivedCurrent;
+
   private int messageBytes = MESSAGE_BYTES;
   private boolean sentSeveral;
 
@@ -47,6 +54,20 @@ public final class JobUpload {
     byte[] suffix = new byte[8];
     new SecureRandom().nextBytes(suffix);
     return "job-" + HexFormat.of().formatHex(suffix);
+  }
+
+  /** Lets the node open its job store while the caller checks a large input. */
+  public void announce(JobSpec spec) {
+    if (spec.getDryRun()) {
+      return;
+    }
+    try {
+      JobRequest request = JobRequest.newBuilder().setId(spec.getId()).setSubmitting(true).build();
+      arrived = client.jobs().getUpload(request).getItems();
+      isArrivedCurrent = true;
+    } catch (StatusRuntimeException reportedByTheSubmission) {
+      // The store then opens with the submission.
+    }
   }
 
   /**
@@ -71,10 +92,14 @@ public final class JobUpload {
         }
       }
       resuming = true;
+      isArrivedCurrent = false;
     }
   }
 
   private int arrived(String id) {
+    if (isArrivedCurrent) {
+      return arrived;
+    }
     int items;
     try {
       items = client.jobs().getUpload(JobProtocol.request(id)).getItems();

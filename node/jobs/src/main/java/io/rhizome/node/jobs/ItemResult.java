@@ -60,7 +60,12 @@ public record ItemResult(int item, Kind kind, byte[] value) {
 
   /** Creates a failed result. Truncates a long message. */
   public static ItemResult error(int item, String why) {
-    ByteBuffer bounded = ByteBuffer.allocate(MAX_ERROR_BYTES);
+    return error(item, why, MAX_ERROR_BYTES);
+  }
+
+  /** Creates a failed result whose message has at most so many bytes. */
+  public static ItemResult error(int item, String why, int mostBytes) {
+    ByteBuffer bounded = ByteBuffer.allocate(mostBytes);
     // An encoder stops before the first character that does not fit.
     var unused =
         StandardCharsets.UTF_8

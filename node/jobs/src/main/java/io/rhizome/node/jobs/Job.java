@@ -25,8 +25,8 @@ public record Job(JobSpec spec, int items, long submittedMillis, int blockItems)
   /** Every node keeps some bytes of each block in memory. */
   public static final int MAX_BLOCKS = 1_000_000;
 
-  /** Even the errors of a whole slice of such blocks fit one record of the store's log. */
-  public static final int MAX_BLOCK_ITEMS = 256;
+  /** A slice of such blocks takes a model of tables about a tenth of a second. */
+  public static final int MAX_BLOCK_ITEMS = 1_024;
 
   public static final int MAX_ITEMS = MAX_BLOCKS * MAX_BLOCK_ITEMS;
 

@@ -95,7 +95,7 @@ public interface JobStore {
   /** Applies a change atomically. Returns the new state, or empty if the change is stale. */
   Optional<SliceState> change(Slice slice, SliceChange change) throws JobException;
 
-  /** Stores results. An item's existing result is never replaced. */
+  /** Stores results that are in item order. An item's existing result is never replaced. */
   void storeResults(Slice slice, List<ItemResult> results) throws JobException;
 
   /** Returns a slice's existing results, ordered by item. */

@@ -38,6 +38,9 @@ public interface Jobs {
    */
   Instant now();
 
+  /** Begins to open a closed store, because a submission follows soon. Does not block. */
+  default void expectUpload() {}
+
   /** Returns the item count of an interrupted submission on this node, or of the accepted job. */
   int uploaded(JobId id, String tenant) throws JobException;
 

@@ -15,6 +15,7 @@ record WholeRows(SavedText file, SavedTable table) implements TextRows {
 
   @Override
   public Cursor open() throws IOException {
-    return TableRows.open(table, List::toString);
+    // The ids of stored jobs are checksums of this form.
+    return TableRows.open(table, cells -> "[" + String.join(", ", cells) + "]");
   }
 }

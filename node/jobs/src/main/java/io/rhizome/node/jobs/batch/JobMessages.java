@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.batch;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
@@ -22,6 +22,7 @@ import io.rhizome.v1.ListJobsResponse;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,19 +118,25 @@ public final class JobMessages {
     for (int next = 0; next < page.size(); ) {
       ItemResult first = page.get(next++);
       JobResult.Builder message = result(pages, first).toBuilder();
-      ByteString common = first.failed() ? null : rowOf(first).common();
-      for (; common != null && next < page.size(); next++) {
-        ItemResult later = page.get(next);
-        Row row =
-            later.failed() || later.item() != page.get(next - 1).item() + 1 ? null : rowOf(later);
-        if (row == null || !row.common().equals(common)) {
-          break;
+      if (!first.failed() && next < page.size()) {
+        byte[] common = rowOf(first).common().toByteArray();
+        for (; next < page.size() && follows(page.get(next), page.get(next - 1), common); next++) {
+          byte[] answer = page.get(next).value();
+          message.addFollowing(
+              UnsafeByteOperations.unsafeWrap(
+                  answer, common.length, answer.length - common.length));
         }
-        message.addFollowing(row.ownResponse());
       }
       messages.add(message.build());
     }
     return messages;
+  }
+
+  private static boolean follows(ItemResult later, ItemResult earlier, byte[] common) {
+    return !later.failed()
+        && later.item() == earlier.item() + 1
+        && later.value().length >= common.length
+        && Arrays.equals(later.value(), 0, common.length, common, 0, common.length);
   }
 
   private static Row rowOf(ItemResult answer) {

@@ -97,10 +97,13 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   public void getUpload(JobRequest request, StreamObserver<UploadInfo> observer) {
     answer(
         observer,
-        caller ->
-            UploadInfo.newBuilder()
-                .setItems(jobs.uploaded(caller, TenantJobs.id(request.getId())))
-                .build());
+        caller -> {
+          int items = jobs.uploaded(caller, TenantJobs.id(request.getId()));
+          if (request.getSubmitting()) {
+            jobs.expectUpload();
+          }
+          return UploadInfo.newBuilder().setItems(items).build();
+        });
   }
 
   @Override

@@ -316,6 +316,11 @@ public final class TenantJobs {
     }
   }
 
+  /** See {@link Jobs#expectUpload}. */
+  void expectUpload() {
+    jobs.expectUpload();
+  }
+
   /** See {@link Jobs#uploaded}. */
   public int uploaded(Caller caller, JobId id) throws JobException {
     return jobs.uploaded(named(caller, id), caller.tenant());

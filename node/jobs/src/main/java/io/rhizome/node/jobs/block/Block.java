@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.block;
 
+import static io.rhizome.node.protocol.inference.ModelInferResponse.ID_FIELD_NUMBER;
+import static io.rhizome.node.protocol.inference.ModelInferResponse.RAW_OUTPUT_CONTENTS_FIELD_NUMBER;
+
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import io.rhizome.node.executor.BatchRows;
+import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -22,7 +26,9 @@ import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -199,20 +205,20 @@ public final class Block {
     }
     try {
       ModelInferResponse whole = RawMessages.inferResponse(answer);
-      return whole.containsParameters(InferRows.INDEPENDENT)
-          ? outputsOf(whole).map(outputs -> split(whole, outputs))
-          : Optional.empty();
+      Optional<List<Output>> outputs =
+          whole.containsParameters(InferRows.INDEPENDENT) ? outputsOf(whole) : Optional.empty();
+      return outputs.isEmpty() ? Optional.empty() : Optional.of(split(whole, outputs.get()));
     } catch (IOException | InferenceException | IllegalArgumentException malformed) {
       return Optional.empty();
     }
   }
 
-  private Optional<List<Tensor>> outputsOf(ModelInferResponse whole) throws InferenceException {
+  private Optional<List<Output>> outputsOf(ModelInferResponse whole) throws InferenceException {
     if (whole.getOutputsCount() == 0
         || whole.getOutputsCount() != whole.getRawOutputContentsCount()) {
       return Optional.empty();
     }
-    List<Tensor> outputs = new ArrayList<>();
+    List<Output> outputs = new ArrayList<>();
     for (InferOutputTensor output : whole.getOutputsList()) {
       if (output.getShapeCount() == 0 || output.getShape(0) != size()) {
         return Optional.empty();
@@ -225,12 +231,12 @@ public final class Block {
               output.getShapeList(),
               data);
       Tensors.requireWellFormed(tensor);
-      outputs.add(tensor);
+      outputs.add(Output.of(tensor, size()));
     }
     return Optional.of(outputs);
   }
 
-  private List<byte[]> split(ModelInferResponse whole, List<Tensor> outputs) {
+  private List<byte[]> split(ModelInferResponse whole, List<Output> outputs) throws IOException {
     ModelInferResponse.Builder each =
         whole.toBuilder()
             .clearId()
@@ -244,23 +250,65 @@ public final class Block {
           InferParameter.newBuilder().setInt64Param(micros.getInt64Param() / size()).build());
     }
     Truncation.unmark(each);
-    ByteString ofWholeRow = each.build().toByteString();
+    byte[] ofWholeRow = each.build().toByteArray();
     Truncation.mark(each, List.of(0), Truncation.tokenLimit(whole));
-    ByteString ofCutRow = each.build().toByteString();
+    byte[] ofCutRow = each.build().toByteArray();
     Set<Integer> cut = Truncation.of(whole);
 
     List<byte[]> answers = new ArrayList<>(size());
-    for (List<Tensor> row : BatchRows.parts(outputs, 1)) {
-      List<ByteString> contents = new ArrayList<>(row.size());
-      row.forEach(tensor -> contents.add(ByteString.copyFrom(tensor.data())));
-      int index = answers.size();
-      answers.add(
-          new Row(
-                  cut.contains(index) ? ofCutRow : ofWholeRow,
-                  items.get(index).joined().id(),
-                  contents)
-              .toResponse());
+    for (int row = 0; row < size(); row++) {
+      answers.add(encode(cut.contains(row) ? ofCutRow : ofWholeRow, row, outputs));
     }
     return answers;
+  }
+
+  /**
+   * Encodes the answer of one row, without the cost of a builder. The common fields come first, so
+   * that the store and the reader of results can share them.
+   */
+  private byte[] encode(byte[] common, int row, List<Output> outputs) throws IOException {
+    ByteString id = items.get(row).joined().id();
+    int size = common.length + CodedOutputStream.computeBytesSize(ID_FIELD_NUMBER, id);
+    for (Output output : outputs) {
+      size +=
+          CodedOutputStream.computeUInt32Size(RAW_OUTPUT_CONTENTS_FIELD_NUMBER, output.bytesOf(row))
+              + output.bytesOf(row);
+    }
+    byte[] answer = Arrays.copyOf(common, size);
+    CodedOutputStream out =
+        CodedOutputStream.newInstance(answer, common.length, size - common.length);
+    out.writeBytes(ID_FIELD_NUMBER, id);
+    for (Output output : outputs) {
+      out.writeByteArray(
+          RAW_OUTPUT_CONTENTS_FIELD_NUMBER,
+          output.data(),
+          output.starts()[row],
+          output.bytesOf(row));
+    }
+    return answer;
+  }
+
+  /** The raw contents of an output, with the offset of each row and of the end. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or hashed.
+  private record Output(byte[] data, int[] starts) {
+    static Output of(Tensor checked, int rows) {
+      byte[] data = new byte[checked.data().remaining()];
+      checked.data().duplicate().get(data);
+      ByteBuffer rest = ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN);
+      long texts =
+          checked.datatype() == Datatype.BYTES ? Tensors.elements(checked.shape()) / rows : 0;
+      int[] starts = new int[rows + 1];
+      for (int row = 1; row <= rows; row++) {
+        for (long i = 0; i < texts; i++) {
+          var unused = ByteStrings.next(rest);
+        }
+        starts[row] = texts > 0 ? rest.position() : row * (rest.limit() / rows);
+      }
+      return new Output(data, starts);
+    }
+
+    int bytesOf(int row) {
+      return starts[row + 1] - starts[row];
+    }
   }
 }

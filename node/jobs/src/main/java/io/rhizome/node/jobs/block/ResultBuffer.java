@@ -4,13 +4,15 @@ package io.rhizome.node.jobs.block;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.ItemResult.Kind;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The results of one slice, on their way to the store. Those are one entry there, which must stay
@@ -24,14 +26,25 @@ public final class ResultBuffer {
    */
   public static final int PACK_BYTES = 768 << 10;
 
+  /**
+   * Once a slice's errors have this size, further ones are shortened. Even the errors of a whole
+   * slice then fit one record of the store's log, which has at most 8 MiB.
+   */
+  static final int FULL_ERRORS_BYTES = 2 << 20;
+
+  static final int SHORT_ERROR_BYTES = 200;
+
   private final Files files;
-  private final SortedMap<Integer, ItemResult> results = new TreeMap<>();
+  private final int first;
+  private final @Nullable ItemResult[] results;
+  private int size;
 
   /** The answers that are in neither a file nor the store. */
   private final List<ItemResult> loose = new ArrayList<>();
 
   private long looseBytes;
   private long bytesInStore;
+  private long errorBytes;
 
   /** Writes the files of one job. */
   public interface Files {
@@ -39,30 +52,38 @@ public final class ResultBuffer {
     Digest keep(int item, byte[] content) throws JobException, IOException;
   }
 
-  public ResultBuffer(Files files) {
+  public ResultBuffer(Slice slice, Files files) {
+    this.first = slice.first();
+    this.results = new ItemResult[slice.count()];
     this.files = files;
   }
 
   /** Adds the results that the store has already. */
   public void addStored(List<ItemResult> stored) {
     for (ItemResult result : stored) {
-      results.put(result.item(), result);
+      put(result);
+      errorBytes += result.failed() ? result.value().length : 0;
       bytesInStore += result.kind() == Kind.ANSWER ? result.value().length : 0;
     }
   }
 
   public void addError(int item, String why) {
-    results.put(item, ItemResult.error(item, why));
+    ItemResult error =
+        errorBytes < FULL_ERRORS_BYTES
+            ? ItemResult.error(item, why)
+            : ItemResult.error(item, why, SHORT_ERROR_BYTES);
+    errorBytes += error.value().length;
+    put(error);
   }
 
   /** Adds an encoded {@code ModelInferResponse}. May write a file. */
   public void addAnswer(int item, byte[] answer) throws JobException, IOException {
     ItemResult result = new ItemResult(item, Kind.ANSWER, answer);
     if (result.isLarge()) {
-      results.put(item, new ItemResult(item, Kind.STORED, files.keep(item, answer).bytes()));
+      put(new ItemResult(item, Kind.STORED, files.keep(item, answer).bytes()));
       return;
     }
-    results.put(item, result);
+    put(result);
     loose.add(result);
     looseBytes += answer.length;
     if (looseBytes >= PACK_BYTES) {
@@ -71,11 +92,11 @@ public final class ResultBuffer {
   }
 
   public boolean has(int item) {
-    return results.containsKey(item);
+    return results[item - first] != null;
   }
 
   public int size() {
-    return results.size();
+    return size;
   }
 
   /** Returns all results in item order, in the form that the store takes. May write a file. */
@@ -85,13 +106,17 @@ public final class ResultBuffer {
     }
     bytesInStore += looseBytes;
     clearLoose();
-    return List.copyOf(results.values());
+    return Arrays.stream(results).filter(Objects::nonNull).toList();
+  }
+
+  private void put(ItemResult result) {
+    size += has(result.item()) ? 0 : 1;
+    results[result.item() - first] = result;
   }
 
   private void pack() throws JobException, IOException {
     byte[] digest = files.keep(loose.get(0).item(), SliceResults.encode(loose)).bytes();
-    loose.forEach(
-        answer -> results.put(answer.item(), new ItemResult(answer.item(), Kind.PACKED, digest)));
+    loose.forEach(answer -> put(new ItemResult(answer.item(), Kind.PACKED, digest)));
     clearLoose();
   }
 

@@ -65,16 +65,4 @@ public record Row(ByteString common, ByteString id, List<ByteString> contents) {
     }
     return new Row(common.concat(all.substring(commonFrom)), id, contents);
   }
-
-  /** Returns a response with only the row's own fields. */
-  public ModelInferResponse ownResponse() {
-    return ModelInferResponse.newBuilder().setIdBytes(id).addAllRawOutputContents(contents).build();
-  }
-
-  /**
-   * Encodes the row as a response. The common fields come first, so that a store can share them.
-   */
-  byte[] toResponse() {
-    return common.concat(ownResponse().toByteString()).toByteArray();
-  }
 }

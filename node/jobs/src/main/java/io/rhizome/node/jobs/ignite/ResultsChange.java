@@ -31,6 +31,10 @@ public final class ResultsChange implements EntryProcessor<String, byte[], Boole
   @Override
   public Boolean process(MutableEntry<String, byte[]> entry, Object... arguments) {
     byte[] stored = entry.getValue();
+    if (stored == null && added != null) {
+      entry.setValue(added);
+      return true;
+    }
     List<ItemResult> before = stored == null ? List.of() : SliceResults.decode(stored);
     List<ItemResult> after =
         added == null

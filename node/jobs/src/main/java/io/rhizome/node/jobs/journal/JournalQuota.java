@@ -104,17 +104,24 @@ public final class JournalQuota {
     return bytes;
   }
 
-  /** Checks the quota for every 64 KiB of an incoming job, because several may arrive at once. */
+  /**
+   * Checks the quota while a job arrives, because several may arrive at once. A check lists
+   * directories, so its step grows to a hundredth of the job, from 64 KiB to 1 MiB.
+   */
   public final class IncrementalCheck {
     private static final int STEP_BYTES = 64 * 1024;
 
+    private static final int MAX_STEP_BYTES = 1 << 20;
+
+    private long checked;
     private long unchecked;
 
     /** Throws if the additional bytes do not fit. */
     public void add(int bytes, int blocks) throws JobException {
       unchecked += bytes;
-      if (unchecked >= STEP_BYTES) {
+      if (unchecked >= Math.max(STEP_BYTES, Math.min(MAX_STEP_BYTES, checked / 100))) {
         require(blocks, unchecked);
+        checked += unchecked;
         unchecked = 0;
       }
     }

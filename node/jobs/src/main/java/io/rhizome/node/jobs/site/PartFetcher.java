@@ -70,7 +70,7 @@ final class PartFetcher {
     int next = from.first();
     int end = to.first() + to.count();
     Slice slice = from;
-    ResultBuffer collected = answers.bufferOf(part.store(), part.job());
+    ResultBuffer collected = answers.bufferOf(part.store(), slice);
     JobVectors vectors = answers.vectorsOf(part.store(), part.job());
     while (next < end) {
       List<ItemResult> some =
@@ -89,7 +89,7 @@ final class PartFetcher {
         if (item >= slice.first() + slice.count()) {
           // The results of an incomplete slice are fetched again later.
           slice = part.job().sliceOf(item);
-          collected = answers.bufferOf(part.store(), part.job());
+          collected = answers.bufferOf(part.store(), slice);
         }
         collect(item, theirs, vectors, collected);
         if (collected.size() == slice.count()) {

@@ -8,6 +8,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobVectors;
 import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.jobs.block.ResultBuffer;
 import io.rhizome.node.jobs.journal.AnswerFiles;
@@ -60,15 +61,16 @@ final class ResultWriter {
   }
 
   /** Returns an empty buffer for the results of a slice. */
-  ResultBuffer bufferOf(JobStore store, Job job) {
+  ResultBuffer bufferOf(JobStore store, Slice slice) {
     return new ResultBuffer(
+        slice,
         (item, content) -> {
           Digest digest = Digest.sha256(content);
           replicator.replicate(
               store.site(),
               "the answer to item " + item,
-              () -> files.keep(job.id(), digest, content),
-              peer -> peers.keepAnswer(peer, job.id(), digest, content));
+              () -> files.keep(slice.job(), digest, content),
+              peer -> peers.keepAnswer(peer, slice.job(), digest, content));
           return digest;
         });
   }

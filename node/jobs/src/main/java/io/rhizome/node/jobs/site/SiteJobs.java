@@ -146,6 +146,11 @@ public final class SiteJobs implements Jobs {
   }
 
   @Override
+  public void expectUpload() {
+    context.stores().use();
+  }
+
+  @Override
   public Upload dryRun(JobSpec spec) throws JobException {
     requireResidency(spec);
     Job probe = new Job(spec, 1, context.clock().millis());

@@ -117,7 +117,7 @@ final class SliceRun {
     this.entry = claim.entry();
     this.slice = claim.slice();
     this.vectors = context.answers().vectorsOf(store, entry.job());
-    this.results = context.answers().bufferOf(store, entry.job());
+    this.results = context.answers().bufferOf(store, slice);
     this.state = claim.state();
     this.oneByOne = state.attempts() > ONE_BY_ONE_CLAIMS;
   }

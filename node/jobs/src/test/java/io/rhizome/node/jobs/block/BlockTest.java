@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.jobs.Slice;
+import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.InferParameter;
@@ -15,6 +17,7 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.api.json.BatchLine;
 import io.rhizome.node.serving.dispatch.share.InferRows;
 import io.rhizome.node.serving.dispatch.tensors.InferenceCodec;
+import io.rhizome.store.Digest;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -124,6 +127,23 @@ final class BlockTest {
   }
 
   @Test
+  void cutsAnOutputOfTextsBetweenItsRows() throws Exception {
+    Block block = blockOf(2);
+    ModelInferResponse.Builder whole = answerTo(block);
+    whole.getOutputsBuilder(0).setDatatype("BYTES");
+    String first = "\1\0\0\0a\0\0\0\0";
+    String second = "\3\0\0\0bcd\1\0\0\0e";
+    whole.setRawOutputContents(0, ByteString.copyFromUtf8(first + second));
+
+    List<byte[]> answers = block.split(whole.build().toByteArray()).orElseThrow();
+
+    assertThat(Row.ofResponse(answers.get(0)).contents())
+        .containsExactly(ByteString.copyFromUtf8(first));
+    assertThat(Row.ofResponse(answers.get(1)).contents())
+        .containsExactly(ByteString.copyFromUtf8(second));
+  }
+
+  @Test
   void marksOnlyTheTextThatWasCut() throws Exception {
     Block block = blockOf(3);
     ModelInferResponse.Builder whole = answerTo(block);
@@ -164,5 +184,18 @@ final class BlockTest {
     assertThat(size.items(1_000_000, 1_000_000)).isEqualTo(256);
     assertThat(size.items(1_000_000, 1_000_000_000)).isEqualTo(8);
     assertThat(size.items(10_000, 1_000_000_000)).isOne();
+  }
+
+  @Test
+  void theErrorsOfTheLargestSliceFitARecordOfTheStoresLog() throws Exception {
+    Slice slice = new Slice(SPEC.id(), 0, 0, Job.MAX_SLICE_BLOCKS * Job.MAX_BLOCK_ITEMS);
+    ResultBuffer buffer = new ResultBuffer(slice, (item, content) -> Digest.sha256(content));
+    for (int item = 0; item < slice.count(); item++) {
+      buffer.addError(item, item % 10 + "é".repeat(1_000));
+    }
+
+    assertThat(buffer.toStore().get(0).error()).hasSize(500);
+    assertThat(SliceResults.encode(buffer.toStore()).length + ResultBuffer.PACK_BYTES)
+        .isLessThan(6 << 20);
   }
 }

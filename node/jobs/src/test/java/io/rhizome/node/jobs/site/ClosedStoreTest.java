@@ -107,6 +107,9 @@ final class ClosedStoreTest {
     node.upkeep.once();
 
     assertThat(node.closedJobs).isPresent();
+
+    node.jobs.expectUpload();
+    assertThat(node.closedJobs).as("before a submission").isEmpty();
   }
 
   @Test
