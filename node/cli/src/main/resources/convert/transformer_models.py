@@ -9,6 +9,7 @@ from typing import Any
 
 import samples
 import text_answers
+import text_image_models
 import torch
 import transformers
 from job import IMAGE_TOLERANCE, Job, UnsupportedError
@@ -36,6 +37,9 @@ SENTENCE_FILES = [
 def convert(job: Job) -> None:
     job.library = f"transformers {transformers.__version__}"
     torch.manual_seed(1)
+    if "vision_config" in (config := read_json(job.source / "config.json")) and "text_config" in config:
+        convert_texts_and_images(job)
+        return
     settings = read_json(job.source / "config_sentence_transformers.json")
     if (job.source / "modules.json").exists() and settings.get("model_type") != "CrossEncoder":
         convert_embedder(job, settings.get("model_type", "SentenceTransformer"))
@@ -147,10 +151,27 @@ def convert_embedder(job: Job, kind: str) -> None:
     export_text(job, network, model.tokenizer, pads=True)
 
 
-def convert_text(job: Job, model: Any) -> None:
+def convert_texts_and_images(job: Job) -> None:
+    model = load(job)
+    if type(model).__name__ not in text_image_models.ARCHITECTURES:
+        raise UnsupportedError(
+            f"{type(model).__name__} takes texts and images; of such models, nodes run only "
+            + " and ".join(text_image_models.ARCHITECTURES)
+        )
+    write_config(job, model)
+    copy_files(job, PROCESSOR_FILES)
+    text_image_models.convert(job, model, load_tokenizer(job))
+
+
+def load_tokenizer(job: Job) -> Any:
     tokenizer = transformers.AutoTokenizer.from_pretrained(job.source, trust_remote_code=job.trusts_code)
     if len(tokenizer) <= len(tokenizer.all_special_ids):
         raise UnsupportedError("it has no tokenizer; save that into the same folder with tokenizer.save_pretrained")
+    return tokenizer
+
+
+def convert_text(job: Job, model: Any) -> None:
+    tokenizer = load_tokenizer(job)
     copy_files(job, SENTENCE_FILES)
     network = Network(model, token_inputs(model, tokenizer), call_model)
     # A decoder's classifier finds the last token of each row by this id.

@@ -159,6 +159,7 @@ public interface Executor extends AutoCloseable {
    * @param classes the number of top classes that replace an output, by its name
    * @param requester decides the turn of the request's parts
    * @param textTokens the most tokens that a ranker reads of each text; 0 for as many as fit
+   * @param prompt the prompt that an embedder puts before each text
    */
   record Inference(
       Digest model,
@@ -167,7 +168,8 @@ public interface Executor extends AutoCloseable {
       long deadlineNanos,
       Map<String, Integer> classes,
       Requester requester,
-      int textTokens) {
+      int textTokens,
+      Prompts.Choice prompt) {
 
     /** A request that competes with no others. */
     public Inference(
@@ -176,7 +178,15 @@ public interface Executor extends AutoCloseable {
         List<String> outputs,
         long deadlineNanos,
         Map<String, Integer> classes) {
-      this(model, inputs, outputs, deadlineNanos, classes, Requester.LOCAL, 0);
+      this(
+          model,
+          inputs,
+          outputs,
+          deadlineNanos,
+          classes,
+          Requester.LOCAL,
+          0,
+          Prompts.Choice.DEFAULT);
     }
 
     /** A request for the outputs as they are. */

@@ -66,6 +66,16 @@ public record GgufOptions(
     return manifest.engine().equals(ENGINE);
   }
 
+  /** Returns whether a GGUF model with these parameters is a ranker. */
+  public static boolean ranks(Map<String, String> parameters) {
+    return Boolean.parseBoolean(parameters.get(RERANK));
+  }
+
+  /** Returns whether a GGUF model with these parameters is an embedder. */
+  public static boolean makesVectors(Map<String, String> parameters) {
+    return Boolean.parseBoolean(parameters.get(EMBEDDINGS)) && !ranks(parameters);
+  }
+
   /** Returns the parameters for a file with these properties; 0 stands for an unknown context. */
   public static Map<String, String> defaults(
       long trainedTokens,

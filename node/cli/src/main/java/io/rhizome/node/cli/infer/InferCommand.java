@@ -11,6 +11,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -70,6 +71,13 @@ public final class InferCommand implements Callable<Integer> {
   @Option(names = "--truncate", description = "Cut texts that are too long for the model.")
   boolean truncate;
 
+  @Option(
+      names = "--input-type",
+      paramLabel = "TYPE",
+      description =
+          "What the texts are for, such as query or passage. An embedder reads its prompt for that first.")
+  String inputType = "";
+
   @Option(names = "--json", description = "Print the response as Open Inference Protocol v2 JSON.")
   boolean json;
 
@@ -95,6 +103,9 @@ public final class InferCommand implements Callable<Integer> {
       }
       if (truncate) {
         Truncation.permit(request, true);
+      }
+      if (!inputType.isEmpty()) {
+        PromptFields.put(request, PromptFields.INPUT_TYPE, inputType);
       }
       CallTimer timer = new CallTimer();
       ModelInferResponse response =

@@ -141,6 +141,13 @@ final class JobSubmitCommand implements Callable<Integer> {
       description = "Cut texts that are too long for the model. Otherwise their items fail.")
   boolean truncate;
 
+  @Option(
+      names = "--input-type",
+      paramLabel = "TYPE",
+      description =
+          "What the texts are for, such as passage or query. An embedder reads its prompt for that first.")
+  String inputType = "";
+
   @Option(names = "--wait", description = "Wait for the job to end, like job watch.")
   boolean wait;
 
@@ -183,7 +190,12 @@ final class JobSubmitCommand implements Callable<Integer> {
       warnIfUnknown(client, err);
       JobInfo accepted =
           new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
-              .send(wanted, truncate ? new TruncatingInput(items) : items, fresh);
+              .send(
+                  wanted,
+                  truncate || !inputType.isEmpty()
+                      ? new InputWithOptions(items, truncate, inputType)
+                      : items,
+                  fresh);
       if (!finishBy.isEmpty() && accepted.getFinishByMillis() == 0) {
         err.println("warning: --finish-by has no effect: the job was submitted without it before");
       }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.model;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -10,6 +11,7 @@ import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.ModelFile;
 import io.rhizome.v1.ShowModelRequest;
@@ -81,8 +83,15 @@ public final class ModelShowCommand implements Callable<Integer> {
     if (!shown.getBatching().isEmpty()) {
       out.println("batching  " + shown.getBatching());
     }
-    out.println("inputs    " + tensors(manifest.inputs()));
-    out.println("outputs   " + tensors(manifest.outputs()));
+    TaskSpec task = manifest.task();
+    if (task != null) {
+      out.println("task      " + task.name());
+    }
+    out.println("inputs    " + tensors(manifest.clientInputs()));
+    out.println("outputs   " + tensors(manifest.clientOutputs()));
+    if (!manifest.clientInputs().equals(manifest.inputs())) {
+      out.println("tensors   " + tensors(manifest.inputs()) + " -> " + tensors(manifest.outputs()));
+    }
     if (shown.getTokenLimit() > 0) {
       boolean cuts = Boolean.parseBoolean(manifest.parameters().get(Truncation.PERMISSION));
       out.println(
@@ -93,7 +102,7 @@ public final class ModelShowCommand implements Callable<Integer> {
                       ? "unless its request forbids that"
                       : "only if its request or `model truncate` permits that"));
     }
-    manifest.parameters().forEach((key, value) -> out.println("param     " + key + "=" + value));
+    manifest.parameters().forEach((key, value) -> printParameter(key, value, out));
     if (shown.getFilesCount() == 0) {
       return;
     }
@@ -107,6 +116,16 @@ public final class ModelShowCommand implements Callable<Integer> {
           file.getDigest());
     }
     table.print(out);
+  }
+
+  /** A prompt is quoted, because it often ends in a space. */
+  private static void printParameter(String key, String value, PrintWriter out) {
+    if (key.startsWith("prompt.")) {
+      out.println(
+          "prompt    " + key.substring(key.indexOf('.') + 1) + "=" + TextNode.valueOf(value));
+    } else {
+      out.println("param     " + key + "=" + value);
+    }
   }
 
   private static String signer(ShowModelResponse shown) {

@@ -11,6 +11,7 @@ import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -48,12 +49,7 @@ public final class VectorProbe {
   /** Returns whether a model turns texts or images into vectors. */
   public static boolean embeds(Manifest model) {
     if (GgufOptions.isGguf(model)) {
-      try {
-        GgufOptions options = GgufOptions.of(model.parameters());
-        return options.embeddings() && !options.rerank();
-      } catch (InferenceException reportedByTheLoad) {
-        return false;
-      }
+      return GgufOptions.makesVectors(model.parameters());
     }
     List<TensorSpec> inputs = model.clientInputs();
     return inputs.size() == 1
@@ -77,6 +73,7 @@ public final class VectorProbe {
         !model.preprocess().isEmpty()
             || (model.task() != null
                 && model.task().name().equals(TaskType.IMAGE_FEATURE_EXTRACTION.id()));
+    boolean ofBoth = model.clientInputs().get(0).name().equals(TextShapes.TEXT_OR_IMAGE);
     List<float[]> vectors = new ArrayList<>();
     try {
       for (String text : VectorFingerprint.TEXTS) {
@@ -87,7 +84,9 @@ public final class VectorProbe {
                     executor,
                     id,
                     model,
-                    ofImages ? image(vectors.size()) : text.getBytes(StandardCharsets.UTF_8),
+                    ofImages || (ofBoth && vectors.size() % 2 == 1)
+                        ? image(vectors.size())
+                        : text.getBytes(StandardCharsets.UTF_8),
                     nanoClock));
       }
       return VectorFingerprint.of(vectors);

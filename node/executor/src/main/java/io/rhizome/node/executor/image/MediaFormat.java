@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Image and audio formats, detected by their magic bytes. */
 public enum MediaFormat {
@@ -53,6 +54,9 @@ public enum MediaFormat {
       Pattern.compile("(data:[^,]*;base64,)?(?=[A-Za-z0-9+/]{32})");
 
   private static final int BASE64_HEAD_BYTES = 160;
+
+  /** The characters that {@link #BASE64} finds at least. They hold the signature of any format. */
+  private static final int BASE64_SIGNATURE_CHARS = 32;
 
   private final String text;
   private final Kind kind;
@@ -108,6 +112,26 @@ public enum MediaFormat {
   }
 
   /** Taggers also put ID3 before AAC and FLAC. The tag's size has seven bits in each byte. */
+  /**
+   * Tells an image from a text, where either may stand. An image is a file, its Base64, or a {@code
+   * data:} URL. A text may begin as a file does, but has no control characters in place of a
+   * header.
+   */
+  public static boolean isImageRatherThanText(ByteBuffer sent) {
+    ByteBuffer head = sent.slice(sent.position(), Math.min(sent.remaining(), BASE64_HEAD_BYTES));
+    if (of(head).filter(MediaFormat::isImage).isPresent()) {
+      return IntStream.range(0, head.limit()).anyMatch(i -> head.get(i) >= 0 && head.get(i) < '\t')
+          || head.get(0) < 0;
+    }
+    String start = StandardCharsets.ISO_8859_1.decode(head).toString();
+    Matcher encoded = BASE64.matcher(start);
+    if (!encoded.lookingAt() || encoded.group(1) != null) {
+      return start.startsWith("data:image/") || encoded.lookingAt();
+    }
+    byte[] decoded = Base64.getDecoder().decode(start.substring(0, BASE64_SIGNATURE_CHARS));
+    return of(ByteBuffer.wrap(decoded)).filter(MediaFormat::isImage).isPresent();
+  }
+
   private static MediaFormat afterTag(ByteBuffer file) {
     int size = 0;
     for (int i = ID3_SIZE_OFFSET; i < Math.min(ID3_HEADER_BYTES, file.limit()); i++) {

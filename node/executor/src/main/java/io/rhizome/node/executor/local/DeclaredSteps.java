@@ -3,8 +3,10 @@ package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Prompts;
 import io.rhizome.node.executor.RequestLimits;
 import io.rhizome.node.executor.Reshapes;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.TensorNumbers;
 import io.rhizome.node.executor.Tensors;
@@ -21,7 +23,6 @@ import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.executor.tasks.ModelTask;
 import io.rhizome.node.executor.tasks.PaddingSample;
 import io.rhizome.node.executor.tasks.RowCost;
-import io.rhizome.node.executor.tasks.TaskOptions;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.executor.tasks.TextShapes;
@@ -211,7 +212,9 @@ final class DeclaredSteps implements AutoCloseable {
     }
     TensorSpec first = manifest.clientOutputs().get(0);
     return tokenLimit > 0 && first.name().equals(TaskOutputs.EMBEDDING)
-        ? List.of(first, new TensorSpec(TaskOutputs.RAW_EMBEDDING, first.datatype(), first.shape()))
+        ? Stream.of(first.name(), TaskOutputs.RAW_EMBEDDING, TaskOutputs.PROMPTED_EMBEDDING)
+            .map(name -> new TensorSpec(name, first.datatype(), first.shape()))
+            .toList()
         : manifest.clientOutputs();
   }
 
@@ -257,7 +260,9 @@ final class DeclaredSteps implements AutoCloseable {
     long parts = 1;
     for (Tensor input : given) {
       long count = input.shape().isEmpty() ? 1 : input.shape().get(0);
-      if (input.name().equals("text")) {
+      if (input.name().equals("text")
+          || (input.name().equals(TextShapes.TEXT_OR_IMAGE)
+              && input.data().remaining() < count * TEXT_BYTES_PER_PART)) {
         long byBytes = input.data().remaining() / TEXT_BYTES_PER_PART;
         count = readsAll ? byBytes : Math.min(count, byBytes);
       }
@@ -279,6 +284,11 @@ final class DeclaredSteps implements AutoCloseable {
   List<Tensor> run(List<Tensor> inputs, TaskOptions options, RequestCalls model)
       throws InferenceException {
     List<String> wanted = options.outputs();
+    if (!options.prompt().name().isEmpty()) {
+      var unused =
+          (task != null && areEncoded(inputs) ? task.prompts() : Prompts.NONE)
+              .choose(options.prompt());
+    }
     if (task == null || !areEncoded(inputs)) {
       List<Tensor> outputs = classify(model.runTensors(inputs), wanted);
       return table == null ? outputs : MethodOutputs.add(outputs, wanted);

@@ -425,6 +425,7 @@ public final class LocalExecutor implements Executor {
     kind.add(request.model());
     kind.add(costClass.getAsLong());
     kind.add(request.outputs());
+    kind.add(request.prompt());
     List<Long> first = request.inputs().get(0).shape();
     for (Tensor input : request.inputs()) {
       if (input.shape().isEmpty() || !input.shape().get(0).equals(first.get(0))) {

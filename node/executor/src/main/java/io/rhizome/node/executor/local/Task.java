@@ -9,9 +9,9 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Requester;
 import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.tasks.TaskOptions;
 import io.rhizome.node.executor.tasks.TruncatedRows;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -157,7 +157,7 @@ final class Task implements Runnable, Cancellable {
         .steps()
         .run(
             rows,
-            new TaskOptions(request.outputs(), request.textTokens()),
+            new TaskOptions(request.outputs(), request.textTokens(), request.prompt()),
             resident.calls(shared, sharedClock));
   }
 

@@ -46,9 +46,9 @@ public final class ImageSteps implements ModelTask {
    */
   private final boolean unrelatedImages;
 
-  private ImageSteps(Manifest manifest, Preprocess steps, ImageMemory memory) {
+  private ImageSteps(Manifest manifest, TensorSpec input, Preprocess steps, ImageMemory memory) {
     this.encoded = manifest.clientInputs().get(0);
-    this.input = manifest.inputs().get(0);
+    this.input = input;
     this.unrelatedImages = manifest.task() != null && input.hasAnyBatch();
     this.steps = steps;
     this.memory = memory;
@@ -79,7 +79,18 @@ public final class ImageSteps implements ModelTask {
   }
 
   static ImageSteps of(Manifest manifest, Preprocess steps, ImageMemory memory) {
-    return new ImageSteps(manifest, steps, memory);
+    return new ImageSteps(manifest, manifest.inputs().get(0), steps, memory);
+  }
+
+  /** As {@link #load}, for a model that has further inputs besides that of the pixels. */
+  static ImageSteps loadFor(
+      TensorSpec input, TaskFiles files, Manifest manifest, ImageMemory memory) throws IOException {
+    return new ImageSteps(manifest, input, ImageProcessor.compile(files, input), memory);
+  }
+
+  /** Returns how many images run in one part. */
+  int rowsPerPart(ModelCalls model) {
+    return (int) model.rowsPerPart(RowCost.rowsWithin(BYTES_PER_CALL, steps.maxTensorBytes()));
   }
 
   /** The encoded input of a task; {@link IllegalArgumentException} if the model takes no images. */
@@ -109,7 +120,7 @@ public final class ImageSteps implements ModelTask {
   List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer<List<Tensor>> answer)
       throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
-    int rows = (int) model.rowsPerPart(RowCost.rowsWithin(BYTES_PER_CALL, steps.maxTensorBytes()));
+    int rows = rowsPerPart(model);
     boolean maySplit = unrelatedImages || model.hasIndependentRows();
 
     if (files.size() <= rows || !maySplit) {

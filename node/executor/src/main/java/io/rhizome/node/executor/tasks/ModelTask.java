@@ -2,6 +2,8 @@
 package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Prompts;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import java.util.List;
 import java.util.OptionalLong;
@@ -31,6 +33,11 @@ public interface ModelTask extends AutoCloseable {
    * @param tensors the model's own inputs, in the manifest's order
    */
   RowCost rowCost(List<Tensor> tensors);
+
+  /** Returns the prompts among which a request may choose. */
+  default Prompts prompts() {
+    return Prompts.NONE;
+  }
 
   /** Returns minimal valid inputs for the warm-up. */
   List<Tensor> example();

@@ -2,6 +2,8 @@
 package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Prompts;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -17,15 +19,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Embeds texts as sentence-transformers does: puts the default prompt before each, pools the token
+ * Embeds texts as sentence-transformers does: puts the chosen prompt before each, pools the token
  * vectors, then normalises and shortens the result if the repository configures it.
  */
 final class SentenceEmbedding implements ModelTask {
   static final List<String> FILES =
       Stream.concat(TextTokenizer.FILES.stream(), Stream.of(Pooling.FILE)).toList();
 
-  /** An output that some exporters add: the result of all modules. */
-  private static final String POOLED_OUTPUT = "sentence_embedding";
+  /** The outputs that are the result of all modules: that of some exporters, and that of CLIP. */
+  private static final List<String> POOLED_OUTPUTS = List.of("sentence_embedding", "text_embeds");
 
   private static final String NORMALIZE = "Normalize";
 
@@ -43,41 +45,35 @@ final class SentenceEmbedding implements ModelTask {
   private final TextTokenizer tokenizer;
   private final Recipe recipe;
 
-  /** Null if the ONNX file gives only normalised vectors. */
-  private final @Nullable Recipe rawRecipe;
+  /** Null if the ONNX file gives only pooled vectors. */
+  private final @Nullable Recipe tokenRecipe;
 
-  /** The number of tokens at the beginning of each text that are not pooled. */
-  private final int skippedTokens;
+  private final Prompts prompts;
 
   /**
    * How the files say that a text becomes a vector.
    *
+   * @param skipsPrompt true if the tokens of a prompt are not pooled
    * @param output the index of the model's output
    * @param poolings their results are joined; empty if the output is pooled already
    * @param dimensions the most elements of the vector that are kept
    */
   private record Recipe(
-      String prompt,
-      boolean skipsPrompt,
-      int output,
-      List<Pooling> poolings,
-      boolean normalised,
-      int dimensions) {
-    static Recipe of(TaskFiles files, List<TensorSpec> outputs) throws IOException {
+      boolean skipsPrompt, int output, List<Pooling> poolings, boolean normalised, int dimensions) {
+    static Recipe of(TaskFiles files, List<TensorSpec> outputs, Prompts prompts)
+        throws IOException {
       SentenceSettings sentence = SentenceSettings.of(files);
       sentence.require("SentenceTransformer", "feature-extraction", "last_hidden_state");
       ModelSettings pooling = files.settings(Pooling.FILE);
-      String prompt = sentence.prompt();
-      boolean skipsPrompt = !prompt.isEmpty() && !pooling.flag("include_prompt", true);
+      boolean skipsPrompt = !pooling.flag("include_prompt", true);
       // The pooling inside an exported model does not know where the prompt ends.
-      int pooled = skipsPrompt ? -1 : pooledOutput(outputs);
+      int pooled = skipsPrompt && !prompts.byDefault().isEmpty() ? -1 : pooledOutput(outputs);
       int output = pooled == -1 ? tokenOutput(outputs) : pooled;
       if (pooled == -1) {
         requirePooling(files, sentence);
       }
       List<String> modules = sentence.modules();
       return new Recipe(
-          prompt,
           skipsPrompt,
           output,
           pooled == -1 ? Pooling.of(pooling) : List.of(),
@@ -85,17 +81,11 @@ final class SentenceEmbedding implements ModelTask {
           sentence.model().size("truncate_dim", Integer.MAX_VALUE));
     }
 
-    /**
-     * Returns the recipe without the module Normalize; null if the model's outputs lack the means.
-     */
-    @Nullable Recipe raw(TaskFiles files, List<TensorSpec> outputs) throws IOException {
-      if (!normalised || !poolings.isEmpty()) {
-        return new Recipe(prompt, skipsPrompt, output, poolings, false, dimensions);
-      }
+    /** Returns the recipe that pools tokens itself and does not normalise; null if none can. */
+    @Nullable Recipe ofTokens(TaskFiles files, List<TensorSpec> outputs) throws IOException {
       try {
         requirePooling(files, SentenceSettings.of(files));
         return new Recipe(
-            prompt,
             skipsPrompt,
             tokenOutput(outputs),
             Pooling.of(files.settings(Pooling.FILE)),
@@ -113,10 +103,10 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   SentenceEmbedding(TaskFiles files, Manifest manifest) throws IOException {
-    this.recipe = Recipe.of(files, manifest.outputs());
-    this.rawRecipe = recipe.raw(files, manifest.outputs());
+    this.prompts = SentenceSettings.of(files).prompts().with(manifest.parameters());
+    this.recipe = Recipe.of(files, manifest.outputs(), prompts);
+    this.tokenRecipe = recipe.ofTokens(files, manifest.outputs());
     this.tokenizer = TextTokenizer.load(files, manifest.inputs());
-    this.skippedTokens = recipe.skipsPrompt() ? promptTokens(tokenizer.encode(recipe.prompt())) : 0;
   }
 
   /** Counts a prompt's tokens with the special ones before it, but not one that ends a text. */
@@ -128,7 +118,7 @@ final class SentenceEmbedding implements ModelTask {
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
-    Recipe recipe = Recipe.of(files, outputs);
+    Recipe recipe = Recipe.of(files, outputs, SentenceSettings.of(files).prompts());
     List<Long> vectors = outputs.get(recipe.output()).shape();
     List<Long> shape = List.of(text.shape().get(0), recipe.size(vectors.get(vectors.size() - 1)));
     return new TaskSpec(
@@ -139,7 +129,7 @@ final class SentenceEmbedding implements ModelTask {
 
   /** Returns what whoever pushes the model should know. */
   static List<String> notes(TaskFiles files) throws IOException {
-    List<String> notes = new ArrayList<>(SentenceSettings.of(files).promptNotes());
+    List<String> notes = new ArrayList<>(SentenceSettings.of(files).embedderNotes());
     if (SentenceSettings.TRANSFORMER_FILES.stream().noneMatch(files::has)) {
       notes.add(NO_LIMIT);
     }
@@ -149,7 +139,8 @@ final class SentenceEmbedding implements ModelTask {
   /** Returns the index of the pooled output, or -1. */
   private static int pooledOutput(List<TensorSpec> outputs) {
     return IntStream.range(0, outputs.size())
-        .filter(i -> outputs.get(i).name().equals(POOLED_OUTPUT) && hasVectors(outputs.get(i), 2))
+        .filter(
+            i -> POOLED_OUTPUTS.contains(outputs.get(i).name()) && hasVectors(outputs.get(i), 2))
         .findFirst()
         .orElse(-1);
   }
@@ -179,41 +170,82 @@ final class SentenceEmbedding implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return embed(recipe, TaskOutputs.EMBEDDING, inputs.get(0), model);
+    return run(inputs, new TaskOptions(List.of(), 0), model);
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, TaskOptions options, ModelCalls model)
       throws InferenceException {
-    if (!options.outputs().contains(TaskOutputs.RAW_EMBEDDING)) {
-      return run(inputs, model);
-    }
-    if (options.outputs().size() > 1) {
-      throw new InferenceException(
-          InferenceException.Code.INVALID_ARGUMENT,
-          "output '%s' comes only alone; ask for others in another request"
-              .formatted(TaskOutputs.RAW_EMBEDDING));
-    }
-    if (rawRecipe == null) {
-      throw new InferenceException(
-          InferenceException.Code.INVALID_ARGUMENT,
-          "the model's ONNX file gives only vectors of length 1; send \"normalize\": true, or ask for the output '%s'"
-              .formatted(TaskOutputs.EMBEDDING));
-    }
-    return embed(rawRecipe, TaskOutputs.RAW_EMBEDDING, inputs.get(0), model);
-  }
-
-  private List<Tensor> embed(Recipe recipe, String name, Tensor texts, ModelCalls model)
-      throws InferenceException {
+    String name = outputName(options);
+    Recipe chosen = name.equals(TaskOutputs.RAW_EMBEDDING) ? requireRawRecipe() : recipe;
+    String prompt = prompts.choose(options.prompt());
+    boolean skips = chosen.skipsPrompt() && !prompt.isEmpty();
+    Recipe applied = skips ? withOwnPooling(chosen) : chosen;
+    int skippedTokens = skips ? promptTokens(tokenizer.encode(prompt)) : 0;
     return tokenizer.run(
-        recipe.prompt(),
-        texts,
+        prompt,
+        inputs.get(0),
         model,
         (rows, outputs) ->
-            FloatTensors.ofRows(name, embeddings(recipe, outputs.get(recipe.output()), rows)));
+            FloatTensors.ofRows(
+                name, embeddings(applied, skippedTokens, outputs.get(applied.output()), rows)));
   }
 
-  private List<float[]> embeddings(Recipe recipe, Tensor vectors, List<TextParts.Row> batch) {
+  /** Returns the name of the one output that a request for embeddings gets. */
+  static String outputName(TaskOptions options) throws InferenceException {
+    if (options.outputs().stream().distinct().count() > 1) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "each of the outputs %s comes only alone; ask for the others in another request"
+              .formatted(options.outputs()));
+    }
+    return options.outputs().isEmpty() ? TaskOutputs.EMBEDDING : options.outputs().get(0);
+  }
+
+  static InferenceException onlyNormalised() {
+    return new InferenceException(
+        InferenceException.Code.INVALID_ARGUMENT,
+        "the model's ONNX file gives only vectors of length 1; send \"normalize\": true, or ask for the output '%s'"
+            .formatted(TaskOutputs.EMBEDDING));
+  }
+
+  /** Returns the recipe without the module Normalize. */
+  private Recipe requireRawRecipe() throws InferenceException {
+    if (!recipe.normalised() || !recipe.poolings().isEmpty()) {
+      return new Recipe(
+          recipe.skipsPrompt(), recipe.output(), recipe.poolings(), false, recipe.dimensions());
+    }
+    if (tokenRecipe == null) {
+      throw onlyNormalised();
+    }
+    return tokenRecipe;
+  }
+
+  /** Returns a recipe that can leave a prompt's tokens out, which a pooled output cannot. */
+  private Recipe withOwnPooling(Recipe chosen) throws InferenceException {
+    if (!chosen.poolings().isEmpty()) {
+      return chosen;
+    }
+    if (tokenRecipe == null) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "the model is to be pooled without its prompt, but its ONNX file pools all tokens; leave out input_type and prompt_name, or push a file with the vectors of tokens");
+    }
+    return new Recipe(
+        true,
+        tokenRecipe.output(),
+        tokenRecipe.poolings(),
+        chosen.normalised(),
+        chosen.dimensions());
+  }
+
+  @Override
+  public Prompts prompts() {
+    return prompts;
+  }
+
+  private List<float[]> embeddings(
+      Recipe recipe, int skippedTokens, Tensor vectors, List<TextParts.Row> batch) {
     List<Long> shape = vectors.shape();
     int size = Math.toIntExact(shape.get(shape.size() - 1));
     int rows = recipe.poolings().isEmpty() ? 1 : Math.toIntExact(shape.get(1));
@@ -221,7 +253,7 @@ final class SentenceEmbedding implements ModelTask {
     List<float[]> embeddings = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
       FloatBuffer tokens = elements.slice(i * rows * size, rows * size);
-      double[] pooled = pool(recipe, tokens, batch.get(i).tokens().count(), size);
+      double[] pooled = pool(recipe, tokens, skippedTokens, batch.get(i).tokens().count(), size);
       // The library normalises before it shortens.
       double length = recipe.normalised() ? length(pooled) : 1;
       float[] embedding = new float[(int) recipe.size(size)];
@@ -234,7 +266,8 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   /** Pools the first {@code count} vectors. The rest are padding. */
-  private double[] pool(Recipe recipe, FloatBuffer vectors, int count, int size) {
+  private double[] pool(
+      Recipe recipe, FloatBuffer vectors, int skippedTokens, int count, int size) {
     if (recipe.poolings().isEmpty()) {
       return Pooling.FIRST.pool(vectors, 0, 1, size);
     }
@@ -247,7 +280,7 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   /** Returns the L2 norm, at least 10^-12 as in PyTorch, so that a zero vector stays zero. */
-  private static double length(double[] vector) {
+  static double length(double[] vector) {
     double squares = 0;
     for (double element : vector) {
       squares += element * element;

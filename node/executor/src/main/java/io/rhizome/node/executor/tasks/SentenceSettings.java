@@ -2,9 +2,13 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.rhizome.node.executor.Prompts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -115,7 +119,34 @@ record SentenceSettings(ModelSettings model, ModelSettings transformer, List<Str
     return prompts.text(name, "");
   }
 
-  /** Describes the prompts for whoever pushes the model. */
+  /** Returns all prompts of an embedder. */
+  Prompts prompts() {
+    SortedMap<String, String> byName = new TreeMap<>();
+    for (var prompt : model.in("prompts").json().properties()) {
+      byName.put(prompt.getKey(), prompt.getValue().asText(""));
+    }
+    return new Prompts(byName, prompt());
+  }
+
+  /** Describes an embedder's prompts for whoever pushes the model. */
+  List<String> embedderNotes() {
+    List<String> notes = new ArrayList<>();
+    prompts()
+        .byName()
+        .forEach(
+            (name, text) -> {
+              if (!text.isEmpty()) {
+                notes.add(
+                    name.equals(model.text(DEFAULT_PROMPT, ""))
+                        ? "note: the default prompt %s is applied".formatted(TextNode.valueOf(text))
+                        : "note: a request with the input_type or prompt_name '%s' gets the prompt %s"
+                            .formatted(name, TextNode.valueOf(text)));
+              }
+            });
+    return notes;
+  }
+
+  /** Describes a ranker's prompts, of which it applies only the default. */
   List<String> promptNotes() {
     List<String> notes = new ArrayList<>();
     String applied = prompt();

@@ -13,6 +13,12 @@ public final class TaskOutputs {
   public static final String RAW_EMBEDDING = "raw_embedding";
 
   /**
+   * The same as {@link #EMBEDDING}. An entry node asks for this name if a request chooses a prompt,
+   * so that a holder of release 0.6 refuses the request instead of ignoring the choice.
+   */
+  public static final String PROMPTED_EMBEDDING = "prompted_embedding";
+
+  /**
    * FP32 [batch]: each text's relevance to a query, its rating, or the confidence of its answer.
    */
   public static final String SCORE = "score";
@@ -31,6 +37,9 @@ public final class TaskOutputs {
 
   /** The parameter that tells how a ranker makes a score of a logit: Identity, Sigmoid or Tanh. */
   public static final String ACTIVATION = "activation";
+
+  /** The parameter with the most tokens that a model reads of a text. */
+  public static final String TOKEN_LIMIT = "token_limit";
 
   private TaskOutputs() {}
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.tasks;
 
 import ai.djl.huggingface.tokenizers.jni.LibUtils;
+import io.rhizome.node.executor.Prompts;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -78,6 +80,14 @@ public enum TaskType {
       ImageProcessor.FILES,
       ObjectDetection::describe,
       ObjectDetection::load),
+
+  /** Embeds texts and images as vectors that can be compared with each other. */
+  MULTIMODAL_FEATURE_EXTRACTION(
+      "multimodal-feature-extraction",
+      TextImageEmbedding::hasBothEncoders,
+      TextImageEmbedding.FILES,
+      TextImageEmbedding::describe,
+      TextImageEmbedding::new),
 
   /** Embeds an image as a vector. */
   IMAGE_FEATURE_EXTRACTION(
@@ -200,10 +210,23 @@ public enum TaskType {
   }
 
   /** Returns the manifest's parameters for nodes that lack the model's files. */
-  public Map<String, String> parameters(TaskFiles files) throws IOException {
-    return this == TEXT_RANKING
-        ? Map.of(TaskOutputs.ACTIVATION, TextRanking.activationName(files))
-        : Map.of();
+  public Map<String, String> parameters(TaskFiles files, TaskSpec task, List<TensorSpec> inputs)
+      throws IOException {
+    Map<String, String> parameters = new TreeMap<>();
+    if (this == TEXT_RANKING) {
+      parameters.put(TaskOutputs.ACTIVATION, TextRanking.activationName(files));
+    }
+    if (this == FEATURE_EXTRACTION) {
+      Map<String, String> prompts = new TreeMap<>(SentenceSettings.of(files).prompts().byName());
+      prompts.values().removeIf(String::isEmpty);
+      if (!prompts.isEmpty()) {
+        parameters.put(Prompts.NAMES_PARAMETER, String.join(",", prompts.keySet()));
+      }
+    }
+    if (mayCutTexts(task, inputs)) {
+      parameters.put(TaskOutputs.TOKEN_LIMIT, Integer.toString(TokenLimit.of(files, inputs)));
+    }
+    return parameters;
   }
 
   /** Returns the notes and warnings that a push prints for a model that fits the task. */
@@ -219,10 +242,15 @@ public enum TaskType {
   /** Returns whether a model takes texts of a limited length, so that a longer one must be cut. */
   public static boolean mayCutTexts(Manifest manifest) {
     TaskSpec task = manifest.task();
-    return task != null
-        && !task.name().equals(QUESTION_ANSWERING.id)
-        && manifest.inputs().get(0).shape().size() == 2
-        && task.inputs().stream().anyMatch(input -> input.name().equals(TextTokenizer.TEXT));
+    return task != null && mayCutTexts(task, manifest.inputs());
+  }
+
+  private static boolean mayCutTexts(TaskSpec task, List<TensorSpec> inputs) {
+    return !task.name().equals(QUESTION_ANSWERING.id)
+        && inputs.get(0).shape().size() == 2
+        && task.inputs().stream()
+            .map(TensorSpec::name)
+            .anyMatch(List.of(TextTokenizer.TEXT, TextShapes.TEXT_OR_IMAGE)::contains);
   }
 
   /**

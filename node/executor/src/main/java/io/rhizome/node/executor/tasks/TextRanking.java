@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;

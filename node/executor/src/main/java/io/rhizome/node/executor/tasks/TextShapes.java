@@ -16,11 +16,14 @@ import java.util.List;
 /**
  * Accepts the shapes in which clients of other servers send a task's inputs. Triton's have a batch
  * dimension, as in [rows, 1]. A classifier also takes pairs of texts: as [rows, 2], or in a second
- * input.
+ * input. A model of texts and images also takes one kind alone, under the name of that kind.
  */
 public final class TextShapes {
   /** The optional input of a classifier with the second text of each pair. */
   static final String PAIR = "text_pair";
+
+  /** The input of a model that embeds both. Each element is a text or an image file. */
+  public static final String TEXT_OR_IMAGE = "text_or_image";
 
   private TextShapes() {}
 
@@ -47,6 +50,11 @@ public final class TextShapes {
   /** Returns the inputs that flat ones are checked against. */
   public static List<TensorSpec> expected(Manifest manifest, List<Tensor> given) {
     List<TensorSpec> specs = manifest.clientInputs();
+    if (given.size() == 1
+        && specs.get(0).name().equals(TEXT_OR_IMAGE)
+        && List.of(TextTokenizer.TEXT, ImageSteps.IMAGE).contains(given.get(0).name())) {
+      return List.of(new TensorSpec(given.get(0).name(), Datatype.BYTES, specs.get(0).shape()));
+    }
     return given.size() == 2
             && takesPairs(manifest)
             && given.stream().anyMatch(tensor -> tensor.name().equals(PAIR))

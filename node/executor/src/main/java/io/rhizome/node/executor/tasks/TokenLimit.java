@@ -42,7 +42,10 @@ final class TokenLimit {
 
   /** Returns the usable positions. RoBERTa declares 514, of which it uses 512. */
   private static int positions(ModelConfig config) {
-    ModelSettings settings = config.settings();
+    ModelSettings settings =
+        config.settings().has("text_config") && config.settings().has("vision_config")
+            ? config.settings().in("text_config")
+            : config.settings();
     int declared = settings.size("max_position_embeddings", settings.size("n_positions", NONE));
     return declared == NONE ? NONE : declared - firstPosition(config);
   }

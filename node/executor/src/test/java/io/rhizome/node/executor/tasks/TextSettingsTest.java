@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.node.executor.ByteStrings;
+import io.rhizome.node.executor.Prompts;
+import io.rhizome.node.executor.TaskOptions;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.store.TaskSpec;
@@ -88,10 +90,15 @@ class TextSettingsTest {
 
   private List<Tensor> embedAs(String output, TestRepository repository, String... texts)
       throws Exception {
+    return embedWith(new TaskOptions(List.of(output), 0), repository, texts);
+  }
+
+  private List<Tensor> embedWith(TaskOptions options, TestRepository repository, String... texts)
+      throws Exception {
     try (ModelTask task = repository.push()) {
       return task.run(
           List.of(texts("text", texts)),
-          new TaskOptions(List.of(output), 0),
+          options,
           inputs -> {
             calls.add(inputs);
             long[] ids = longs(inputs.get(0));
@@ -140,6 +147,29 @@ class TextSettingsTest {
     assertThat(vector).hasSize((int) (long) repository.describe().outputs().get(0).shape().get(1));
     assertThat(vector)
         .containsExactly(Stream.of(expected.split(" ")).map(Float::valueOf).toArray(Float[]::new));
+  }
+
+  @Test
+  void aChosenPromptReplacesTheDefaultAndIsLeftOutOfThePoolingToo() throws Exception {
+    TestRepository repository =
+        embedder(TOKENS, HIDDEN)
+            .with(MODEL, "{'prompts':{'q':'the ','query':'dog dog '},'default_prompt_name':'q'}")
+            .with(Pooling.FILE, "{'include_prompt':false}");
+    TaskOptions options = new TaskOptions(List.of(), 0, new Prompts.Choice("", "query"));
+
+    assertThat(floats(embedWith(options, repository, "cat").get(0))).containsExactly(4.5f, 1);
+    assertThat(longs(calls.get(0).get(0))).containsExactly(2, 8, 8, 6, 3);
+  }
+
+  @Test
+  void takesTheVectorOfClipsTextEncoderAsItIs() throws Exception {
+    TestRepository repository =
+        repository(
+            TOKENS,
+            "text_embeds:FP32[-1,5] " + HIDDEN,
+            "{'architectures':['CLIPTextModelWithProjection']}");
+
+    assertThat(repository.describe().outputs()).hasToString("[embedding:FP32[-1,5]]");
   }
 
   @Test

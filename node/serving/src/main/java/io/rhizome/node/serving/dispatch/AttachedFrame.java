@@ -61,7 +61,7 @@ public record AttachedFrame(YuvImage image, String camera, Executor encoder, int
     Tensor input = request.inputs().get(0);
     Tensor pixels = new Tensor(input.name(), Datatype.BYTES, input.shape(), image.asElement());
     return new InferenceCodec.Decoded(
-        request.id(), List.of(pixels), request.outputs(), request.classes(), 0);
+        request.id(), List.of(pixels), request.outputs(), request.classes(), 0, request.prompt());
   }
 
   /** Returns the message with the frame as a JPEG. Does not block. */

@@ -75,7 +75,8 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             decoded.classes(),
             new Requester(
                 inbound.request().priority().level(), inbound.request().client().tenant()),
-            decoded.textTokens());
+            decoded.textTokens(),
+            decoded.prompt());
     this.path = path;
     this.timing = timing;
     this.listener = listener;

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.base.error.ApiErrors;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Reason;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class TruncationGuard implements ResponseListener.Unary {
   private static final ByteString TEXT = ByteString.copyFromUtf8("text");
+  private static final ByteString TEXT_OR_IMAGE = ByteString.copyFromUtf8(TextShapes.TEXT_OR_IMAGE);
 
   private final Ingress.Dependencies parts;
   private final InboundRequest inbound;
@@ -44,6 +46,7 @@ final class TruncationGuard implements ResponseListener.Unary {
   static ResponseListener around(
       ResponseListener client, Ingress.Dependencies parts, InboundRequest inbound) {
     return inbound.forModel().message().hasInput(TEXT)
+            || inbound.forModel().message().hasInput(TEXT_OR_IMAGE)
         ? new TruncationGuard(parts, inbound, client)
         : client;
   }

@@ -6,6 +6,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.tables.TableSchema;
+import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.node.executor.trial.LocalTrial;
 import io.rhizome.node.models.loading.ModelFormat;
 import io.rhizome.store.Manifest;
@@ -130,7 +131,10 @@ public final class ConversionCheck {
   }
 
   private static boolean takes(Manifest manifest, Example example) {
-    return Stream.of(manifest.inputs(), manifest.clientInputs())
+    return Stream.of(
+            manifest.inputs(),
+            manifest.clientInputs(),
+            TextShapes.expected(manifest, example.inputs()))
         .anyMatch(
             specs ->
                 example.inputs().stream()

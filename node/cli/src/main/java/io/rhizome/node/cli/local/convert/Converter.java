@@ -48,6 +48,7 @@ public final class Converter {
           "samples.py",
           "steps.py",
           "text_answers.py",
+          "text_image_models.py",
           "timm_models.py",
           "transformer_models.py");
 

@@ -77,6 +77,15 @@ final class ModelPublisher {
   boolean truncate;
 
   @Option(
+      names = "--prompt",
+      paramLabel = "NAME=TEXT",
+      description = {
+        "A text that an embedder reads before the inputs of requests with that input_type or prompt_name; repeatable.",
+        "For e5: --prompt 'query=query: ' --prompt 'passage=passage: '."
+      })
+  Map<String, String> prompts = new TreeMap<>();
+
+  @Option(
       names = "--example",
       paramLabel = "FILE",
       description =
@@ -178,6 +187,9 @@ final class ModelPublisher {
             ? RepositoryTask.find(local.repository(), in, out, err)
             : Optional.empty();
     task.ifPresent(found -> allParameters.putAll(found.parameters()));
+    allParameters.putAll(
+        OptionChecks.ofPrompts(
+            prompts, task.map(RepositoryTask::spec), local.engine(), allParameters));
     if (truncate) {
       allParameters.put(Truncation.PERMISSION, "true");
     }

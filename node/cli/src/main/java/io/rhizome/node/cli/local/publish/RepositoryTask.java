@@ -42,7 +42,8 @@ record RepositoryTask(
       err.println("task: %s of %s".formatted(spec.name(), spec.inputs()));
       type.get().notes(files).forEach(err::println);
       return Optional.of(
-          new RepositoryTask(spec, files.needed(type.get()), type.get().parameters(files)));
+          new RepositoryTask(
+              spec, files.needed(type.get()), type.get().parameters(files, spec, inputs)));
     } catch (IllegalArgumentException e) {
       err.println("task: none, requests must send tensors: " + e.getMessage());
       return Optional.empty();

@@ -17,6 +17,7 @@ import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
@@ -227,6 +228,8 @@ public final class InferRequestReader {
       case "parameters" -> parameters(readParameters("parameters", json));
       case "inputs", "outputs" ->
           list(name, json, name.equals(tensorField) ? this::input : this::output);
+      case PromptFields.NAME, PromptFields.INPUT_TYPE ->
+          PromptFields.put(request, name, JsonObjects.text(name, json));
       default -> json.skipChildren();
     }
   }

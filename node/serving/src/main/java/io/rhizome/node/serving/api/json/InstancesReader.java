@@ -8,6 +8,7 @@ import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.executor.tables.TableSchema;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -109,18 +110,23 @@ public final class InstancesReader {
     return reader.build();
   }
 
-  private void readField(String name, JsonParser json)
-      throws IOException, MalformedException, RefusedException {
+  private void readOption(String name, JsonParser json) throws IOException, MalformedException {
     if (name.equals(Truncation.PERMISSION) && json.currentToken().isBoolean()) {
       Truncation.permit(request, json.getBooleanValue());
-    } else if (name.equals("parameters") && json.currentToken() == JsonToken.START_OBJECT) {
+    } else if (PromptFields.has(name) && json.currentToken() != JsonToken.VALUE_NULL) {
+      PromptFields.put(request, name, JsonObjects.text(name, json));
+    }
+  }
+
+  private void readField(String name, JsonParser json)
+      throws IOException, MalformedException, RefusedException {
+    readOption(name, json);
+    if (name.equals("parameters") && json.currentToken() == JsonToken.START_OBJECT) {
       JsonObjects.fields(
           name,
           json,
           parameter -> {
-            if (parameter.equals(Truncation.PERMISSION) && json.currentToken().isBoolean()) {
-              Truncation.permit(request, json.getBooleanValue());
-            }
+            readOption(parameter, json);
             json.skipChildren();
           });
       return;

@@ -4,8 +4,10 @@ package io.rhizome.node.serving.dispatch.tensors;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.executor.Prompts;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -54,7 +56,8 @@ public final class InferenceCodec {
       List<Tensor> inputs,
       List<String> outputs,
       Map<String, Integer> classes,
-      int textTokens) {}
+      int textTokens,
+      Prompts.Choice prompt) {}
 
   /**
    * Parses a request without copying raw contents. The executor checks the tensors against the
@@ -100,7 +103,24 @@ public final class InferenceCodec {
             .getParametersOrDefault(Truncation.TEXT_TOKENS, InferParameter.getDefaultInstance())
             .getInt64Param();
     return new Decoded(
-        request.getId(), inputs, outputs, classes, Ints.saturatedCast(Math.max(0, textTokens)));
+        request.getId(),
+        inputs,
+        outputs,
+        classes,
+        Ints.saturatedCast(Math.max(0, textTokens)),
+        new Prompts.Choice(
+            promptField(request, PromptFields.NAME),
+            promptField(request, PromptFields.INPUT_TYPE)));
+  }
+
+  private static String promptField(ModelInferRequest request, String name)
+      throws MalformedException {
+    InferParameter given = request.getParametersMap().get(name);
+    if (given != null && !given.hasStringParam()) {
+      throw new MalformedException(
+          "parameter '%s' must be a text, such as \"query\"".formatted(name));
+    }
+    return given == null ? "" : given.getStringParam();
   }
 
   /** Reads the parameter of Triton's classification extension; 0 asks for the output as it is. */

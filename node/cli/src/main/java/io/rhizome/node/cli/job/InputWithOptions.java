@@ -2,13 +2,18 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A job's input whose items permit cuts, except those that decide that themselves. */
-record TruncatingInput(JobInput input) implements JobInput {
+/**
+ * Gives each item the command's options, unless it has its own.
+ *
+ * @param inputType empty for none
+ */
+record InputWithOptions(JobInput input, boolean truncate, String inputType) implements JobInput {
   @Override
   public long bytes() throws IOException {
     return input.bytes();
@@ -21,12 +26,18 @@ record TruncatingInput(JobInput input) implements JobInput {
       @Override
       public @Nullable ModelInferRequest next() throws IOException {
         ModelInferRequest item = items.next();
-        if (item == null || Truncation.permissionOf(item).isPresent()) {
-          return item;
+        if (item == null) {
+          return null;
         }
-        ModelInferRequest.Builder permitted = item.toBuilder();
-        Truncation.permit(permitted, true);
-        return permitted.build();
+        ModelInferRequest.Builder completed = item.toBuilder();
+        if (truncate && Truncation.permissionOf(item).isEmpty()) {
+          Truncation.permit(completed, true);
+        }
+        if (!inputType.isEmpty()
+            && item.getParametersMap().keySet().stream().noneMatch(PromptFields::has)) {
+          PromptFields.put(completed, PromptFields.INPUT_TYPE, inputType);
+        }
+        return completed.build();
       }
 
       @Override
