@@ -93,6 +93,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The error is OVERLOADED if any holder rejected the request or was skipped as overloaded,
  * because a later retry may then succeed.
  *
+ * <p>A caller with another model to ask sets {@link DispatchConfig#maxWaitNanos}. The request then
+ * skips holders whose queue is longer, and fails instead of waiting for a suspected holder. So the
+ * other model is asked as soon as another holder would be.
+ *
  * <p>A router that violates its contract causes an {@link IllegalStateException} before anything is
  * sent. The driver must then end the request.
  */
@@ -111,6 +115,7 @@ public final class Dispatch {
   private final Router router;
   private final long deadlineNanos;
   private final int maxAttempts;
+  private final long maxWaitNanos;
   private final Resilience resilience;
   private final RandomGenerator random;
   private final SortedSet<NodeId> tried;
@@ -130,6 +135,8 @@ public final class Dispatch {
   private long retryNanos;
   private long hedgeNanos = NEVER;
   private boolean loadQueueFull;
+  private boolean skippedBusyHolder;
+  private long startNanos;
   private State state = State.NEW;
 
   /** The states in the transition table above. */
@@ -163,6 +170,7 @@ public final class Dispatch {
     this.router = router;
     this.deadlineNanos = deadlineNanos;
     this.maxAttempts = config.attemptsFor(request);
+    this.maxWaitNanos = config.maxWaitNanos();
     this.resilience = resilience;
     this.random = random;
   }
@@ -188,6 +196,7 @@ public final class Dispatch {
       throw new IllegalStateException("already started");
     }
     state = State.PENDING;
+    startNanos = view.nowNanos();
     List<Step> steps = new ArrayList<>();
     attemptOrFail(view, null, steps);
     startBackup(view, steps);
@@ -324,6 +333,9 @@ public final class Dispatch {
             null);
         fail(view, Kind.MAY_HAVE_RUN, "the answer broke off", List.of(), steps);
       }
+    } else if (maxWaitNanos != NEVER) {
+      abandonTimedOut(view, silent, steps);
+      attemptOrFail(view, attempts.get(attempts.size() - 1).failure(), steps);
     } else if (attemptCount < maxAttempts) {
       RouteDecision decision = decideWithFallback(view).decision();
       if (leadsToHealthyNode(view, decision) && resilience.retries().tryTake(view.nowNanos())) {
@@ -509,10 +521,16 @@ public final class Dispatch {
     } else if (attemptCount >= maxAttempts) {
       failExhausted(view, "gave up after " + attemptCount + " attempts", List.of(), steps);
     } else {
-      Decided answer = decideWithFallback(view);
+      Decided answer =
+          maxWaitNanos == NEVER ? decideWithFallback(view) : decideWithoutBusyHolders(view, steps);
       RouteDecision decision = answer.decision();
-      if (decision.action() instanceof Action.Refuse refuse) {
+      boolean isUsable = maxWaitNanos == NEVER || leadsToHealthyNode(view, decision);
+      if (skippedBusyHolder && !isUsable) {
+        fail(view, Kind.OVERLOADED, "no holder can begin in time", List.of(), steps);
+      } else if (decision.action() instanceof Action.Refuse refuse) {
         failRefused(view, answer, refuse.reason(), steps);
+      } else if (!isUsable) {
+        failExhausted(view, "its holders do not answer", List.of(), steps);
       } else if (loadQueueFull && isCold(view, decision.action())) {
         failExhausted(view, "too many requests wait for it to be loaded", List.of(), steps);
       } else if ((mayHaveRun || timeoutMultiplier > 1) && !resilience.retries().tryTake(now)) {
@@ -521,6 +539,26 @@ public final class Dispatch {
         failExhausted(view, "too many requests look for a free holder", List.of(), steps);
       } else {
         startAttempt(view, decision, steps);
+      }
+    }
+  }
+
+  /** Like {@link #decide}, but excludes the holders that cannot begin within the longest wait. */
+  private Decided decideWithoutBusyHolders(ClusterView view, List<Step> steps) {
+    long leftNanos = Math.max(0, maxWaitNanos - (view.nowNanos() - startNanos));
+    while (true) {
+      Decided answer = decide(view);
+      Action action = answer.decision().action();
+      NodeView holder =
+          action instanceof Action.Refuse ? null : view.node(holderOf(view, action)).orElse(null);
+      // The queue may have drained since it was reported, so an old report excludes nothing.
+      if (holder == null || holder.load().queueNanos() - holder.loadAgeNanos() <= leftNanos) {
+        return answer;
+      }
+      skippedBusyHolder = true;
+      tried.add(holder.id());
+      if (action instanceof Action.Forward) {
+        steps.add(new Step.ProbeLoad(List.of(holder.id()), router.name()));
       }
     }
   }

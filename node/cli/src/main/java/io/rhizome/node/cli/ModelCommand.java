@@ -4,6 +4,7 @@ package io.rhizome.node.cli;
 import io.rhizome.node.cli.access.ModelSignCommand;
 import io.rhizome.node.cli.local.publish.ModelPullCommand;
 import io.rhizome.node.cli.local.publish.ModelPushCommand;
+import io.rhizome.node.cli.model.ModelFallbackCommand;
 import io.rhizome.node.cli.model.ModelGarbageCommand;
 import io.rhizome.node.cli.model.ModelListCommand;
 import io.rhizome.node.cli.model.ModelLoadCommand;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Command;
       ModelUnloadCommand.class,
       ModelRemoveCommand.class,
       ModelTruncateCommand.class,
+      ModelFallbackCommand.class,
       ModelSignCommand.class,
       ModelVerifyCommand.class,
       ModelGarbageCommand.class

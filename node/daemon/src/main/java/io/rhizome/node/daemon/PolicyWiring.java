@@ -57,6 +57,7 @@ import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
 import io.rhizome.node.policy.raft.disk.LogSpace;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.policy.resources.KnownRules;
 import io.rhizome.node.policy.resources.ResourceRules;
 import io.rhizome.node.policy.revocations.Revocations;
@@ -309,6 +310,7 @@ final class PolicyWiring {
       rules.check(policy, proposal);
       revocations.check(proposal);
       UnprotectedPolicy.check(policy, proposal);
+      FallbackSpec.requireFinishedUpgrade(policy, proposal);
     };
   }
 

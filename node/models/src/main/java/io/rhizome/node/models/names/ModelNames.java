@@ -10,6 +10,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Request;
@@ -57,6 +58,9 @@ public final class ModelNames {
   private volatile SortedMap<String, Name> names = Collections.emptySortedMap();
   private volatile Map<String, ? extends VersionSteering> rollouts = Map.of();
 
+  private volatile VectorCheck vectors =
+      (first, second, embeds) -> Optional.of("this node is starting");
+
   private ModelNames(Function<String, Holders> holders) {
     this.holders = holders;
   }
@@ -92,7 +96,11 @@ public final class ModelNames {
   }
 
   /** A name defined by policy. Without {@code percents}, the current version gets all traffic. */
-  private record Name(String model, SortedSet<Long> versions, SortedMap<Long, Integer> percents) {
+  private record Name(
+      String model,
+      SortedSet<Long> versions,
+      SortedMap<Long, Integer> percents,
+      FallbackSpec fallback) {
     boolean follows(VersionSplit split) {
       return percents.isEmpty() && mayAnswer(split.from()) && mayAnswer(split.to());
     }
@@ -150,7 +158,15 @@ public final class ModelNames {
         log.warn("{} is not understood: {}", resource.key(), e.getOriginalMessage());
       }
     }
+    next.replaceAll((asked, name) -> followingOwnName(name, next.get(name.model())));
     names = next;
+  }
+
+  /** An alias without versions stands for those of the model's own name. */
+  private static Name followingOwnName(Name alias, @Nullable Name own) {
+    return alias.versions().isEmpty() && own != null && own.model().equals(alias.model())
+        ? new Name(alias.model(), own.versions(), own.percents(), alias.fallback())
+        : alias;
   }
 
   private static Name name(Resource resource) throws JsonProcessingException {
@@ -162,7 +178,11 @@ public final class ModelNames {
         .forEach(
             share -> percents.put(share.path("version").asLong(), share.path("percent").asInt()));
     percents.values().removeIf(percent -> percent <= 0);
-    return new Name(spec.path("model").asText(resource.key().name()), versions, percents);
+    return new Name(
+        spec.path("model").asText(resource.key().name()),
+        versions,
+        percents,
+        FallbackSpec.of(spec));
   }
 
   /**
@@ -179,7 +199,7 @@ public final class ModelNames {
       return Optional.of(steered(model, served -> rollout.split().pick(served, random)));
     }
     if (name == null || name.versions().isEmpty()) {
-      return Optional.of(new Target(model, version == 0 ? defaultVersion(model) : version));
+      return Optional.of(unlisted(model, name, version));
     }
     if (version != 0) {
       return name.versions().contains(version)
@@ -187,6 +207,50 @@ public final class ModelNames {
           : Optional.empty();
     }
     return Optional.of(target(model, name, pickVersion(name, random)));
+  }
+
+  /** Resolves a name for which policy lists no versions. */
+  private Target unlisted(String asked, @Nullable Name name, long version) {
+    String model = name == null ? asked : name.model();
+    return new Target(
+        model, version == 0 ? defaultVersion(model) : version, asked.equals(model) ? "" : asked);
+  }
+
+  /**
+   * Returns the models that may answer for a name. An alias among them is left out, because a
+   * request carries only two names, and the rules for a third would be lost.
+   */
+  public FallbackSpec fallback(String asked) {
+    SortedMap<String, Name> all = names;
+    Name name = all.get(asked);
+    if (name == null || name.fallback().models().isEmpty()) {
+      return FallbackSpec.NONE;
+    }
+    return new FallbackSpec(
+        name.fallback().models().stream()
+            .filter(other -> !all.containsKey(other) || all.get(other).model().equals(other))
+            .toList(),
+        name.fallback().after());
+  }
+
+  /** Compares the vectors of two embedders. Does not block. */
+  public interface VectorCheck {
+    /** Says why the vectors of the second may not share an index with those of the first. */
+    Optional<String> difference(Target first, Target second, boolean embeds);
+  }
+
+  /** Sets the comparison that {@link #checkVectors} uses. */
+  public void compareVectorsBy(VectorCheck check) {
+    vectors = check;
+  }
+
+  /**
+   * Says why a model may not answer for another; empty if nothing speaks against it.
+   *
+   * @param embeds true if the answer has vectors, which must then be known to match
+   */
+  public Optional<String> checkVectors(Target first, Target fallback, boolean embeds) {
+    return vectors.difference(first, fallback, embeds);
   }
 
   /** Sets the rollouts, by the names of their models. The map must not change afterwards. */
@@ -260,6 +324,9 @@ public final class ModelNames {
    */
   public List<Target> operands(String model, long version) {
     Name name = names.get(model);
+    if (name != null && name.versions().isEmpty()) {
+      return List.of(target(model, name, version));
+    }
     if (name == null
         || name.model().equals(model)
         || (version != 0 && !name.versions().contains(version))) {
@@ -298,9 +365,9 @@ public final class ModelNames {
     Target target = current(model, version);
     return target.version() != 0
         ? target
-        : holders.apply(model).serving().keySet().stream()
+        : holders.apply(target.model()).serving().keySet().stream()
             .findFirst()
-            .map(served -> new Target(model, served))
+            .map(served -> new Target(target.model(), served, target.alias()))
             .orElse(target);
   }
 
@@ -312,7 +379,7 @@ public final class ModelNames {
     }
     Name name = names.get(model);
     return name == null || name.versions().isEmpty()
-        ? new Target(model, version == 0 ? defaultVersion(model) : version)
+        ? unlisted(model, name, version)
         : target(model, name, version == 0 ? current(name) : version);
   }
 

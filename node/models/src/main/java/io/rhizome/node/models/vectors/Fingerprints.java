@@ -12,9 +12,12 @@ import io.rhizome.node.models.Models;
 import io.rhizome.node.models.decisions.Decision;
 import io.rhizome.node.models.decisions.Decisions;
 import io.rhizome.node.models.names.ModelNames;
+import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.support.BoundedWait;
 import io.rhizome.node.models.support.ModelException;
 import io.rhizome.node.models.versions.VersionManifests;
+import io.rhizome.node.models.weights.KeptWeights;
+import io.rhizome.node.models.weights.NameWeights;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -82,18 +85,44 @@ final class Fingerprints {
     if (id.isEmpty()) {
       return Vectors.none(label);
     }
-    return recorded(model, id.get())
-        .map(known -> Vectors.of(label, known))
-        .orElseGet(() -> find(model, version, label));
+    return recorded(model, id.get(), label).orElseGet(() -> find(model, version, label));
   }
 
   /** Returns the vectors of a version as far as they are recorded. Does not block. */
   Vectors known(String model, long version) {
     String label = model + ":" + version;
     return idOf(model, version)
-        .flatMap(id -> recorded(model, id))
-        .map(known -> Vectors.of(label, known))
+        .flatMap(id -> recorded(model, id, label))
         .orElse(new Vectors(label, null, null, "no node has run it yet"));
+  }
+
+  /** Returns the vectors of an attached engine's model, which its first embedding records. */
+  Vectors ofEngine(String model) {
+    VectorFingerprint kept =
+        new NameWeights(decisions.register(), model)
+            .vectors()
+            .map(KeptWeights::vectors)
+            .orElse(null);
+    if (kept != null) {
+      return Vectors.of(model, kept);
+    }
+    return EngineResidency.isOffered(model, membership.get())
+        ? new Vectors(
+            model,
+            null,
+            null,
+            "'%s' has made no embedding yet; send it one request".formatted(model))
+        : Vectors.none(model);
+  }
+
+  /** Like {@link #known(String, long)}, for a resolved name of any kind. Does not block. */
+  Vectors known(Target target) {
+    long decided =
+        target.version() != 0 ? target.version() : names.versions().decided(target.model());
+    List<Residency> copies = copiesOf(target.model());
+    return copies.isEmpty()
+        ? ofEngine(target.model())
+        : known(target.model(), decided != 0 ? decided : copies.get(0).version());
   }
 
   private Optional<Digest> idOf(String model, long version) {
@@ -127,8 +156,7 @@ final class Fingerprints {
     if (!VectorProbe.embeds(model.manifest())) {
       return Vectors.none(label(model));
     }
-    return recorded(model.manifest().name(), model.id())
-        .map(known -> Vectors.of(label(model), known))
+    return recorded(model.manifest().name(), model.id(), label(model))
         .orElseGet(
             () ->
                 awaitTrial(
@@ -160,7 +188,8 @@ final class Fingerprints {
   Vectors probe(SignedManifest loaded) throws ModelException {
     try {
       return Vectors.of(
-          label(loaded), VectorProbe.take(executor, loaded.id(), loaded.manifest(), nanoClock));
+              label(loaded), VectorProbe.take(executor, loaded.id(), loaded.manifest(), nanoClock))
+          .withPromptsOf(loaded.manifest());
     } catch (IOException e) {
       return new Vectors(
           label(loaded), null, loaded.manifest(), label(loaded) + ": " + e.getMessage());
@@ -178,16 +207,14 @@ final class Fingerprints {
 
   void record(SignedManifest model, Vectors vectors) {
     String name = model.manifest().name();
-    if (vectors.fingerprint() != null && recorded(name, model.id()).isEmpty()) {
-      decisions
-          .register()
-          .decide(Decision.Kind.VECTORS, key(name, model.id()), vectors.fingerprint().toText());
+    if (vectors.fingerprint() != null && recorded(name, model.id(), label(model)).isEmpty()) {
+      decisions.register().decide(Decision.Kind.VECTORS, key(name, model.id()), vectors.toText());
     }
   }
 
-  private Optional<VectorFingerprint> recorded(String model, Digest id) {
+  private Optional<Vectors> recorded(String model, Digest id, String label) {
     return Optional.ofNullable(decisions.register().get(Decision.Kind.VECTORS, key(model, id)))
-        .flatMap(entry -> VectorFingerprint.parse(entry.value()));
+        .flatMap(entry -> Vectors.parse(label, entry.value()));
   }
 
   private static String key(String model, Digest id) {

@@ -20,6 +20,11 @@ record VectorRules(Mesh mesh) {
     boolean has(String model, long version);
 
     Vectors vectorsOf(String model, long version);
+
+    /** Returns the vectors of a name that no node stores. An attached engine may serve it. */
+    default Vectors vectorsOfEngine(String model) {
+      return Vectors.none(model);
+    }
   }
 
   /** Returns the vectors that a name gives before the change. */
@@ -57,6 +62,10 @@ record VectorRules(Mesh mesh) {
     String model = choice.model();
     List<Long> present =
         choice.versions().stream().filter(version -> mesh.has(model, version)).toList();
+    if (choice.versions().isEmpty() && !replace && !model.equals(choice.document().name())) {
+      requireSame(
+          choice.document().name(), vectorsOfName(choice.document().name()), vectorsOfName(model));
+    }
     if (present.isEmpty()) {
       return;
     }
@@ -67,6 +76,32 @@ record VectorRules(Mesh mesh) {
     if (!replace) {
       checkMove(choice.document().name(), model, newest);
     }
+  }
+
+  /** Refuses a fallback to an embedder with other vectors. No consent permits that mix. */
+  void checkFallback(VersionChoice choice, List<String> fallback) throws ModelException {
+    if (fallback.isEmpty()) {
+      return;
+    }
+    Vectors first =
+        choice.versions().stream()
+            .filter(version -> mesh.has(choice.model(), version))
+            .max(Long::compare)
+            .map(version -> mesh.vectorsOf(choice.model(), version))
+            .orElseGet(() -> vectorsOfName(choice.model()));
+    for (String other : fallback) {
+      Optional<String> objection = first.checkSameAs(vectorsOfName(other));
+      if (objection.isPresent()) {
+        throw new ModelException(
+            ModelException.Code.CONFLICT,
+            "%s, so a fallback would spoil a search index built with '%s'. Give that model more copies instead, or fall back to another precision of it"
+                .formatted(objection.get(), choice.document().name()));
+      }
+    }
+  }
+
+  private Vectors vectorsOfName(String name) {
+    return mesh.current(name).isPresent() ? currentVectors(name) : mesh.vectorsOfEngine(name);
   }
 
   /** Checks that an arriving version fits those beside which a stored document lets it answer. */

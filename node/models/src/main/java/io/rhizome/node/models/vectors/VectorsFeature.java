@@ -25,6 +25,8 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.policy.resources.CanonicalJson;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -88,6 +90,18 @@ public final class VectorsFeature implements Feature {
         new Fingerprints(models, manifests, names, decisions, membership, executor, runtime::nanos);
     // A comparison may wait for a download, which the shared pool cannot spare a thread for.
     threads = runtime.blockingPool(shutdown, "rhizome-vectors");
+    names.compareVectorsBy(this::compareRecorded);
+  }
+
+  /** Either model may have changed since its fallback was set, so each use compares them again. */
+  private Optional<String> compareRecorded(Target first, Target second, boolean embeds) {
+    Vectors wanted = fingerprints.known(first);
+    Vectors offered = fingerprints.known(second);
+    return embeds && (wanted.fingerprint() == null || offered.fingerprint() == null)
+        ? Optional.of(
+            "the vectors of %s are not known yet"
+                .formatted((wanted.fingerprint() == null ? wanted : offered).label()))
+        : wanted.checkSameAs(offered);
   }
 
   /**
@@ -345,7 +359,9 @@ public final class VectorsFeature implements Feature {
         continue;
       }
       if (change.body() != null) {
-        rules.check(VersionChoice.of(change.key(), change.body()), replace);
+        VersionChoice choice = VersionChoice.of(change.key(), change.body());
+        rules.check(choice, replace);
+        rules.checkFallback(choice, FallbackSpec.of(CanonicalJson.read(change.body())).models());
       } else if (!replace && !keepsDocument(change, changes)) {
         long decided = names.versions().decided(name);
         if (decided != 0) {
@@ -405,6 +421,11 @@ public final class VectorsFeature implements Feature {
           .filter(
               each -> each.manifest().name().equals(model) && each.manifest().version() == version)
           .findFirst();
+    }
+
+    @Override
+    public Vectors vectorsOfEngine(String model) {
+      return fingerprints.ofEngine(names.current(model, 0).model());
     }
 
     @Override

@@ -35,7 +35,8 @@ class VectorRulesTest implements VectorRules.Mesh {
 
   @Override
   public Optional<Target> current(String name) {
-    return Optional.of(new Target("docs", 1)).filter(now -> name.equals("docs"));
+    return Optional.ofNullable(Map.of("docs", 1L, "rounded", 2L, "other", 3L).get(name))
+        .map(version -> new Target("docs", version));
   }
 
   @Override
@@ -83,6 +84,30 @@ class VectorRulesTest implements VectorRules.Mesh {
       assertPasses(move.getKey(), move.getValue(), true);
     }
     assertPasses("Model/docs-new", "{'model':'docs','versions':[3]}", false);
+  }
+
+  @Test
+  void anEmbedderFallsBackOnlyToItsOwnVectors() {
+    VersionChoice docs = VersionChoice.of(new ResourceKey("Model", "docs"), "{}");
+    VectorRules rules = new VectorRules(this);
+
+    assertThatCode(() -> rules.checkFallback(docs, List.of("rounded"))).doesNotThrowAnyException();
+    assertThatThrownBy(() -> rules.checkFallback(docs, List.of("rounded", "other")))
+        .hasMessageContainingAll("docs:3 gives other vectors than docs:1", "fallback");
+  }
+
+  @Test
+  void anAliasWithoutVersionsKeepsItsVectorsToo() {
+    assertPasses("Model/docs", "{'model':'rounded'}", false);
+    assertRefused("Model/docs", "{'model':'other'}", false, "docs:3 gives other vectors");
+  }
+
+  @Test
+  void otherPromptsAreOtherVectors() {
+    Vectors plain = vectors(1, 7, 0);
+    versions.put(2L, Vectors.parse("docs:2", plain.toText() + " 0a1b").orElseThrow());
+
+    assertRefused("Model/docs", "{'versions':[2]}", false, "--prompt");
   }
 
   @Test

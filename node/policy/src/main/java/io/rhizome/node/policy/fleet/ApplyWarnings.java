@@ -6,6 +6,7 @@ import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.policy.resources.CanonicalJson;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.policy.resources.Kind;
 import io.rhizome.node.policy.resources.PipelineSpec;
 import io.rhizome.node.policy.resources.PlacementSpec;
@@ -130,10 +131,29 @@ public final class ApplyWarnings {
   }
 
   private static Stream<String> model(String name, JsonNode spec, Fleet fleet) {
-    return spec.path("versions")
-        .valueStream()
-        .flatMap(
-            version -> fleet.models.lack(fleet.modelOf(name), version.asLong(), true).stream());
+    String model = fleet.modelOf(name);
+    Stream<String> first =
+        spec.has("versions") || fleet.models.names().contains(model)
+            ? spec.path("versions")
+                .valueStream()
+                .flatMap(version -> fleet.models.lack(model, version.asLong(), true).stream())
+            : Stream.of(
+                "no node has a model '%s'%s"
+                    .formatted(
+                        model,
+                        model.equals(name)
+                            ? ", so all its requests fall back; if it is to be a new name, give its first choice as spec.model, or with --model"
+                            : ""));
+    return Stream.concat(
+        first,
+        FallbackSpec.of(spec).models().stream()
+            .flatMap(
+                other ->
+                    fleet.modelOf(other).equals(other)
+                        ? fleet.unknownOwnModel("spec.fallback", other)
+                        : Stream.of(
+                            "spec.fallback: '%s' is an alias, and is skipped; write its model's own name, '%s'"
+                                .formatted(other, fleet.modelOf(other)))));
   }
 
   private static Stream<String> mesh(JsonNode spec, Fleet fleet) {
@@ -199,8 +219,9 @@ public final class ApplyWarnings {
               List<String> versions = Fleet.texts(alias.path("versions"));
               if (fleet.modelOf(name).equals(model)
                   && (alias.has("traffic")
-                      || !versions.containsAll(
-                          List.of(Long.toString(spec.from()), Long.toString(spec.to()))))) {
+                      || (!versions.isEmpty()
+                          && !versions.containsAll(
+                              List.of(Long.toString(spec.from()), Long.toString(spec.to())))))) {
                 warnings.add(
                     "Model/%s does not follow it; to follow, it must list both versions and have no traffic split"
                         .formatted(name));

@@ -107,12 +107,14 @@ public final class ResourceYaml {
 
   /** Replaces Ollama's names of models with the mesh's. */
   private static void useMeshNames(Kind kind, JsonNode spec) {
-    String field = kind == Kind.PLACEMENT ? "model" : "models";
-    if (kind == Kind.TENANT && spec.path(field) instanceof ArrayNode names) {
+    String field = kind == Kind.PLACEMENT || kind == Kind.MODEL ? "model" : "models";
+    if ((kind == Kind.TENANT || kind == Kind.MODEL)
+        && spec.path(kind == Kind.MODEL ? "fallback" : field) instanceof ArrayNode names) {
       for (int i = 0; i < names.size(); i++) {
         names.set(i, meshName(names.get(i)));
       }
-    } else if ((kind == Kind.PLACEMENT || kind == Kind.ROUTE)
+    }
+    if ((kind == Kind.PLACEMENT || kind == Kind.ROUTE || kind == Kind.MODEL)
         && spec instanceof ObjectNode fields
         && fields.has(field)) {
       fields.set(field, meshName(fields.get(field)));

@@ -21,7 +21,7 @@ final class SemanticChecks {
   static Optional<Fault> check(Kind kind, JsonNode document) {
     JsonNode spec = document.path("spec");
     return switch (kind) {
-      case MODEL -> model(spec);
+      case MODEL -> fallback(document.path("name").asText(), spec).or(() -> model(spec));
       case ALERT -> AlertChecks.alert(spec);
       case RECEIVER -> AlertChecks.receiver(spec);
       case SILENCE -> AlertChecks.silence(spec);
@@ -32,6 +32,27 @@ final class SemanticChecks {
       case PIPELINE -> PipelineChecks.check(spec);
       case TENANT, MESH, SITE, UPGRADE_STEP -> Optional.empty();
     };
+  }
+
+  private static Optional<Fault> fallback(String name, JsonNode spec) {
+    if (!spec.has("fallback")) {
+      if (spec.has("fallbackAfter")) {
+        return fault(
+            "/spec/fallbackAfter", "has no effect without spec.fallback; list the models there");
+      }
+      return spec.has("versions") || !spec.path("model").asText(name).equals(name)
+          ? Optional.empty()
+          : fault("/spec", "'versions' is missing; list them, or give another model or a fallback");
+    }
+    String own = spec.path("model").asText(name);
+    for (int i = 0; i < spec.path("fallback").size(); i++) {
+      if (spec.path("fallback").path(i).asText().equals(own)) {
+        return fault(
+            "/spec/fallback/" + i,
+            "'%s' is the first choice already; list only other models".formatted(own));
+      }
+    }
+    return Optional.empty();
   }
 
   private static Optional<Fault> model(JsonNode spec) {

@@ -20,10 +20,12 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.rollout.VersionSplit;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +79,27 @@ final class ModelNamesTest {
 
     put("prod", "{\"model\":\"digits\",\"versions\":[4]}");
     assertThat(names.resolve("prod", 0, random)).contains(new Target("digits", 4, "prod"));
+  }
+
+  @Test
+  void anAliasWithoutVersionsFollowsTheOwnNameOfItsModel() {
+    put("prod", "{\"model\":\"digits\"}");
+    assertThat(names.resolve("prod", 0, random)).contains(new Target("digits", 0, "prod"));
+    assertThat(names.current("prod", 7)).isEqualTo(new Target("digits", 7, "prod"));
+
+    put("digits", "{\"versions\":[4]}");
+    assertThat(names.resolve("prod", 0, random)).contains(new Target("digits", 4, "prod"));
+  }
+
+  @Test
+  void aFallbackHasOnlyOwnNamesAndIsNotInherited() {
+    put("small", "{\"fallback\":[\"tiny\"]}");
+    put("nickname", "{\"model\":\"small\"}");
+    put("large", "{\"fallback\":[\"nickname\",\"small\"],\"fallbackAfter\":\"3s\"}");
+
+    assertThat(names.fallback("large"))
+        .isEqualTo(new FallbackSpec(List.of("small"), Duration.ofSeconds(3)));
+    assertThat(names.fallback("nickname")).isEqualTo(FallbackSpec.NONE);
   }
 
   /** Lets a rollout steer digits from version 1 to 2, and returns the outcomes that it gets. */
