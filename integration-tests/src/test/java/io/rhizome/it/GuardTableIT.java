@@ -251,6 +251,7 @@ final class GuardTableIT {
             toEngine("/v1/completions", "", prompt),
             toEngine("/v1/embeddings", "", input),
             toEngine("/embed", "", input.replace("input", "inputs")),
+            toEngine("/v2/embed", "", input.replace("input", "texts")),
             toEngine("/v1/messages", "", echoed),
             toEngine("/v1/{path}", "", echoed),
             toEngine("/chat/completions", "", CHAT_BODY),

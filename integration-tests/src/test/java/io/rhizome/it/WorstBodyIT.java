@@ -235,6 +235,7 @@ final class WorstBodyIT {
         "GET /openapi.json",
         "GET /v2/health/live",
         "GET /v2/health/ready",
+        "GET /health",
         "GET /api/version",
         "GET /admin/v1/challenge");
     bodiless(
@@ -257,6 +258,7 @@ final class WorstBodyIT {
         "DELETE /v1/responses/{id}",
         "GET /v1/responses/{id}/input_items",
         "GET /api/tags",
+        "GET /info",
         "GET /api/ps",
         "GET /v1/jobs",
         "GET /v1/jobs/{id}",
@@ -509,6 +511,11 @@ final class WorstBodyIT {
             EMBEDDER,
             input.formatted(EMBEDDER).replace("input", "inputs"),
             "/inputs"),
+        json(
+            "POST /v2/embed",
+            EMBEDDER,
+            input.formatted(EMBEDDER).replace("input", "texts"),
+            "/texts"),
         relayed("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
         new Route(
             "POST /v1/audio/transcriptions",

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -79,6 +80,10 @@ final class AttachedEngine {
   private final Map<String, OllamaContexts> contexts = new ConcurrentHashMap<>();
 
   private final Map<String, PromptCaches> promptCaches = new ConcurrentHashMap<>();
+
+  /** Whether each ranker has been seen to give logits, by the same names. */
+  private final Map<String, AtomicBoolean> givesLogits = new ConcurrentHashMap<>();
+
   private final PrefixIndex prefixes = new PrefixIndex();
 
   /** The number of this node's requests at the engine. */
@@ -312,6 +317,7 @@ final class AttachedEngine {
         .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
     caches.keySet().retainAll(served);
     contexts.keySet().retainAll(served);
+    givesLogits.keySet().retainAll(served);
     if (report.state() == EngineState.READY) {
       promptCaches
           .keySet()
@@ -500,5 +506,9 @@ final class AttachedEngine {
       }
       super.onFailed(failure);
     }
+  }
+
+  AtomicBoolean givesLogits(EngineModel model) {
+    return givesLogits.computeIfAbsent(model.ownName(), first -> new AtomicBoolean());
   }
 }

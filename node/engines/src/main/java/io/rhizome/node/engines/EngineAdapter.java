@@ -16,6 +16,8 @@ import io.rhizome.node.engines.translate.Fields;
 import io.rhizome.node.engines.translate.OllamaRequest;
 import io.rhizome.node.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.api.openai.TaskRoute;
+import io.rhizome.node.serving.api.openai.UnusualFields;
 import io.rhizome.node.serving.engine.AdaptedRequest;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.RequestBody;
@@ -51,6 +53,18 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
     if (request.continues()) {
       return ContinuedCall.adapt(request, continuing(offer, kind), requester);
     }
+    boolean ranks = request.route().equals(TaskRoute.RERANK.path());
+    if (request.method().equals("POST")
+        && (ranks
+            || EMBEDDINGS.contains(request.route())
+            || request.route().equals(TaskRoute.OLLAMA_EMBEDDINGS.path()))) {
+      try {
+        UnusualFields.refuseIn(request.body(), field -> obeys(kind, request, field));
+      } catch (MalformedException e) {
+        return AdaptedRequest.failing(
+            request, new ServingError(ErrorCode.UNSUITABLE, String.valueOf(e.getMessage())));
+      }
+    }
     // Ollama's cloud refuses what is too long.
     boolean cuts = kind == EngineKind.OLLAMA && !offer.model().origin().isRemote();
     boolean embeds = request.method().equals("POST") && EMBEDDINGS.contains(request.route());
@@ -58,11 +72,16 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
         embeds
             ? fittingTexts(request, offer, kind, requester)
             : (sent, listener) -> offer.engine().send(offer.model(), sent, requester, listener);
+    if (ranks) {
+      return new Translator(
+              request, offer.model(), dialect(kind), requester, threads, wall(), engine)
+          .rank(offer.engine().givesLogits(offer.model()));
+    }
     if (Translator.isOllama(request)
         ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
         : kind == EngineKind.OLLAMA
             ? embeds
-            : kind == null && Translator.asksForDimensions(request)) {
+            : dialect(kind) == Dialect.LLAMA_CPP && Translator.asksForDimensions(request)) {
       return new Translator(
               request, offer.model(), dialect(kind), requester, threads, wall(), engine)
           .translate();
@@ -78,6 +97,25 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
     return cuts && OllamaRequest.mayBeCut(request)
         ? fittingChat(adapted, offer, requester)
         : adapted;
+  }
+
+  /**
+   * Returns whether one of the {@link UnusualFields} has its effect. An engine of an unknown kind
+   * answers for that itself, if the field reaches it.
+   */
+  private static boolean obeys(@Nullable EngineKind kind, EngineRequest request, String field) {
+    if (request.route().equals(TaskRoute.RERANK.path()) && Fields.SCALE_FIELDS.contains(field)) {
+      return true;
+    }
+    if (Translator.isOllama(request)) {
+      return field.equals("prompt") && request.route().equals(TaskRoute.OLLAMA_EMBEDDINGS.path());
+    }
+    return switch (dialect(kind)) {
+      case OPENAI -> true;
+      case VLLM, SGLANG -> field.equals("instruction") || !UnusualFields.PROMPTS.contains(field);
+      case LLAMA_CPP -> field.equals("embd_normalize") && !Translator.asksForDimensions(request);
+      default -> false;
+    };
   }
 
   private AdaptedRequest fittingChat(AdaptedRequest adapted, Offer offer, Requester requester) {

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.api.openai.ScoreScale;
 import io.rhizome.node.serving.engine.JsonRequestBody;
 import io.rhizome.node.serving.engine.Requester;
 import java.io.IOException;
@@ -31,19 +32,26 @@ public final class Fields {
 
   private static final int BYTES_PER_BYTE = 4;
 
+  /** The fields by which clients ask for a ranker's logits. The first does so if it is true. */
+  public static final List<String> SCALE_FIELDS =
+      List.of(ScoreScale.RAW_SCORES, "normalize", "use_activation");
+
   private Fields() {}
 
   /**
    * What a pass over a body finds, before a tree is built of it.
    *
    * @param tokens the number of names, values and brackets
+   * @param asksForScale whether it has a field that chooses the scale of a ranking's scores
    * @param truncate the body's field of that name; null unless it is true or false
    */
-  public record Survey(long tokens, boolean hasDimensions, @Nullable Boolean truncate) {
+  public record Survey(
+      long tokens, boolean hasDimensions, boolean asksForScale, @Nullable Boolean truncate) {
     /** Reads a body up to its first error, which the engine or a later reader reports. */
     public static Survey of(byte[] body) {
       long tokens = 0;
       boolean dimensions = false;
+      boolean scale = false;
       Boolean truncate = null;
       try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
         for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
@@ -52,6 +60,7 @@ public final class Fields {
               token.isScalarValue()
                   && token != JsonToken.VALUE_NULL
                   && "dimensions".equals(parser.currentName());
+          scale |= token.isBoolean() && SCALE_FIELDS.contains(String.valueOf(parser.currentName()));
           if (token.isBoolean() && "truncate".equalsIgnoreCase(parser.currentName())) {
             truncate = token == JsonToken.VALUE_TRUE;
           }
@@ -59,7 +68,7 @@ public final class Fields {
       } catch (IOException e) {
         // The fields that were read so far count.
       }
-      return new Survey(tokens, dimensions, truncate);
+      return new Survey(tokens, dimensions, scale, truncate);
     }
   }
 

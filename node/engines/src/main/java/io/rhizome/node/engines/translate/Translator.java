@@ -12,6 +12,7 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.engines.translate.EmbeddingResponse.Shape;
 import io.rhizome.node.mesh.members.EngineModel;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.api.openai.ScoreScale;
 import io.rhizome.node.serving.engine.AdaptedRequest;
 import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -82,6 +84,36 @@ public record Translator(
       ErrorResponse error =
           isOllama(request) ? new ErrorResponse(400, JSON_TYPE, OllamaErrors.of(why)) : null;
       return AdaptedRequest.failing(request, new ServingError(ErrorCode.UNSUITABLE, why, 0, error));
+    }
+  }
+
+  /**
+   * Adapts a request to rank documents. The node chooses the scale of the scores, so the engine
+   * does not get the fields for that.
+   *
+   * @param givesLogits what is known of this model at this engine
+   */
+  public AdaptedRequest rank(AtomicBoolean givesLogits) throws MalformedException {
+    if (!Fields.Survey.of(request.body()).asksForScale()) {
+      EngineRequest named = request.withModel(model.requestName());
+      return converting(
+          named,
+          new RankingResponse(false, givesLogits),
+          listener -> engine.apply(named, listener));
+    }
+    try {
+      if (!(Fields.readTree(request.body(), requester).orElse(null) instanceof ObjectNode asked)) {
+        return AdaptedRequest.failing(request, ServingError.noMemory());
+      }
+      boolean raw = Fields.flag(asked, ScoreScale.RAW_SCORES, false);
+      for (String field : Fields.SCALE_FIELDS.subList(1, Fields.SCALE_FIELDS.size())) {
+        raw |= !Fields.flag(asked, field, true);
+      }
+      return send(
+          request.path(), asked.remove(Fields.SCALE_FIELDS), new RankingResponse(raw, givesLogits));
+    } catch (MalformedException | IOException e) {
+      return AdaptedRequest.failing(
+          request, new ServingError(ErrorCode.UNSUITABLE, String.valueOf(e.getMessage())));
     }
   }
 

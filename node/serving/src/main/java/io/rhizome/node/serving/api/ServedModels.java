@@ -6,6 +6,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.executor.tables.TableSchema;
+import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.models.ManifestResolver;
@@ -141,9 +142,18 @@ public final class ServedModels {
     return firstSteps.containsKey(names.current(name, 0).model());
   }
 
-  /** Returns whether a usable node serves the model. */
+  /** Returns whether a usable node serves the model, or a fallback of its name. */
   public boolean isReady(String name, String version) throws MalformedException {
-    Target wanted = described(name, version);
+    return isServed(described(name, version))
+        || (version.isEmpty() && names.fallback(name).models().stream().anyMatch(this::isServed));
+  }
+
+  /** Returns whether a usable node serves the version that a name stands for. */
+  public boolean isServed(String name) {
+    return isServed(names.current(name, 0));
+  }
+
+  private boolean isServed(Target wanted) {
     return readyVersions(wanted.model()).stream()
         .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
   }
@@ -151,10 +161,7 @@ public final class ServedModels {
   /** Returns a message if the name stands for a known model that no usable node serves. */
   public Optional<String> whyAway(String name, long version) {
     Target wanted = names.current(name, version);
-    boolean served =
-        readyVersions(wanted.model()).stream()
-            .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
-    return served
+    return isServed(wanted)
         ? Optional.empty()
         : manifests.missing().whyAway(wanted.model(), wanted.version());
   }
@@ -274,6 +281,14 @@ public final class ServedModels {
     versions.forEach(v -> metadata.addVersions(Long.toString(v)));
     manifest.clientInputs().forEach(spec -> metadata.addInputs(describe(spec)));
     manifest.clientOutputs().forEach(spec -> metadata.addOutputs(describe(spec)));
+    String activation = manifest.parameters().get(TaskOutputs.ACTIVATION);
+    if (activation != null) {
+      metadata
+          .getOutputsBuilder(0)
+          .putParameters(
+              TaskOutputs.ACTIVATION,
+              InferParameter.newBuilder().setStringParam(activation).build());
+    }
     String classes = manifest.parameters().get(MetadataNames.CLASSES);
     if (classes != null && TableSchema.isIn(manifest)) {
       metadata

@@ -3,6 +3,7 @@ package io.rhizome.node.serving.engine;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.protocol.MalformedException;
 import java.io.IOException;
 
 /** The body of Ollama's {@code /api/show}, which may have its model in the field {@code name}. */
@@ -13,6 +14,17 @@ public final class ShowRequest {
   private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
 
   private ShowRequest() {}
+
+  /** Returns the name of the model; empty if the body is large or malformed. */
+  public static String modelIn(byte[] body) {
+    try {
+      return body.length > MAX_BYTES
+          ? ""
+          : JsonRequestBody.read(withModel(body)).model().orElse("");
+    } catch (MalformedException reportedByTheIngress) {
+      return "";
+    }
+  }
 
   /** Moves {@code name} to {@code model} if that is empty, as Ollama's command line leaves it. */
   public static byte[] withModel(byte[] body) {

@@ -71,6 +71,18 @@ class LanguageModelEndpointsTest {
   }
 
   @Test
+  void describesAnEmbedderToOllamasAndTeisClients() throws Exception {
+    byte[] name = "{\"model\":\"minilm\"}".getBytes(StandardCharsets.UTF_8);
+
+    assertThat(get("/v1/models/minilm").path("dimensions").asInt()).isEqualTo(2);
+    assertThat(RestFixture.json(NODE.post("/api/show", name)).path("capabilities"))
+        .hasToString("[\"embedding\"]");
+    assertThat(get("/info").path("model_type").has("embedding")).isTrue();
+    assertThat(NODE.get("/info?model=echo").statusCode()).isEqualTo(404);
+    assertThat(NODE.get("/health").statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void listsForATenantOnlyItsModels() throws Exception {
     String key = NODE.policy.key("acme", Role.CLIENT);
     NODE.policy.put("Tenant", "acme", "{\"models\":[\"chat\"]}");

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.executor.tasks.TaskOutputs;
+import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.PromptFields;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -20,6 +22,8 @@ import java.util.SortedSet;
 
 /** A request for embeddings in OpenAI's API or in one of Ollama's two, and its answer. */
 final class Embeddings implements TaskRequest {
+  private static final String IMAGE = "image";
+
   private final TaskRoute route;
 
   /** The name by which the client knows the model. */
@@ -35,6 +39,12 @@ final class Embeddings implements TaskRequest {
    * True if vectors are wanted as the model pools them, as TEI's {@code "normalize": false} asks.
    */
   private boolean raw;
+
+  /** True if the request itself asks for vectors of length 1. */
+  private boolean normalizes;
+
+  /** True if the request says that all its inputs are images. */
+  private boolean hasOnlyImages;
 
   private long tokens;
 
@@ -54,6 +64,7 @@ final class Embeddings implements TaskRequest {
     boolean single = route == TaskRoute.OLLAMA_EMBEDDINGS;
     String input = single ? "prompt" : "input";
     InputTexts texts = new InputTexts(input);
+    String taken = model.getInputs(0).getName();
     if (route == TaskRoute.OLLAMA_EMBED) {
       Truncation.permit(request, true);
     }
@@ -63,24 +74,77 @@ final class Embeddings implements TaskRequest {
           if (!field.equals(input)) {
             embeddings.readOption(field, json, request);
           } else if (single || json.currentToken() != JsonToken.START_ARRAY) {
-            texts.add(json);
+            readInput(json, texts, taken);
           } else {
-            readList(json, texts);
+            readList(json, texts, taken);
           }
         });
-    texts.addTo(request, model.getInputs(0).getName());
+    texts.addTo(request, taken);
+    for (int i = 0; embeddings.hasOnlyImages && i < texts.texts().size(); i++) {
+      requireImage(texts, i, taken);
+    }
     if (single && texts.texts().size() > 1) {
       throw new MalformedException("field 'prompt' must be given once");
     }
-    boolean ofImages = model.getInputs(0).getName().equals("image");
+    boolean ofImages = taken.equals(IMAGE);
     if (embeddings.raw && !ofImages) {
       request.addOutputsBuilder().setName(TaskOutputs.RAW_EMBEDDING);
+    } else if (!ofImages
+        && request.getParametersMap().keySet().stream().anyMatch(PromptFields::has)) {
+      request.addOutputsBuilder().setName(TaskOutputs.PROMPTED_EMBEDDING);
     }
-    embeddings.tokens = ofImages ? texts.texts().size() : texts.tokens();
+    embeddings.tokens =
+        ofImages
+            ? texts.texts().size()
+            : taken.equals(TextShapes.TEXT_OR_IMAGE) ? texts.tokensBesideImages() : texts.tokens();
     return embeddings;
   }
 
-  private static void readList(JsonParser json, InputTexts texts)
+  /** Reads a text, an image, or an object with one of the two, as Jina's clients send it. */
+  private static void readInput(JsonParser json, InputTexts texts, String taken)
+      throws IOException, MalformedException {
+    int index = texts.texts().size();
+    if (json.currentToken() != JsonToken.START_OBJECT) {
+      texts.add(json);
+      return;
+    }
+    TaskFields.readObject(
+        json,
+        (field, value) -> {
+          if (!field.equals("text") && !field.equals(IMAGE)) {
+            throw notOneInput(index);
+          }
+          texts.add(value);
+          if (field.equals(IMAGE)) {
+            requireImage(texts, index, taken);
+          }
+        });
+    if (texts.texts().size() != index + 1) {
+      throw notOneInput(index);
+    }
+  }
+
+  private static MalformedException notOneInput(int index) {
+    return new MalformedException(
+        "input[%d] must be a text, or have one field 'text' or 'image'".formatted(index));
+  }
+
+  /** Keeps an image, or the URL of one, from being embedded as a text. */
+  private static void requireImage(InputTexts texts, int index, String taken)
+      throws MalformedException {
+    if (!taken.equals(IMAGE) && !taken.equals(TextShapes.TEXT_OR_IMAGE)) {
+      throw new MalformedException(
+          "input[%d] is an image, but the model embeds only texts; use a model such as CLIP or SigLIP"
+              .formatted(index));
+    }
+    if (!InputTexts.isImage(texts.texts().get(index))) {
+      throw new MalformedException(
+          "input[%d] is no image in Base64; send the file as a data: URL, because nodes fetch no URLs"
+              .formatted(index));
+    }
+  }
+
+  private static void readList(JsonParser json, InputTexts texts, String taken)
       throws IOException, MalformedException {
     while (json.nextToken() != JsonToken.END_ARRAY) {
       if (json.currentToken() == JsonToken.START_ARRAY
@@ -88,10 +152,11 @@ final class Embeddings implements TaskRequest {
         throw new MalformedException(
             "field 'input' must be a text or a list of texts; tokens are not supported: with LangChain, pass check_embedding_ctx_length=False");
       }
-      if (json.currentToken() != JsonToken.VALUE_STRING) {
+      if (json.currentToken() != JsonToken.VALUE_STRING
+          && json.currentToken() != JsonToken.START_OBJECT) {
         throw TaskFields.wrong("input", "a text or a list of texts", json);
       }
-      texts.add(json);
+      readInput(json, texts, taken);
     }
   }
 
@@ -99,15 +164,24 @@ final class Embeddings implements TaskRequest {
       throws IOException, MalformedException {
     if (field.equals("model")) {
       model = json.getText();
-    } else if (field.equals("dimensions")) {
+    } else if (field.equals("dimensions") || field.equals("output_dimension")) {
       dimensions = TaskFields.positive(field, json);
-    } else if (field.equals(Truncation.PERMISSION)) {
+    } else if (PromptFields.has(field) || field.equals("task")) {
+      // Jina's clients call the input type a task.
+      PromptFields.put(
+          request,
+          field.equals("task") ? PromptFields.INPUT_TYPE : field,
+          TaskFields.name(field, json));
+    } else if (field.equals("modality") && TaskFields.word(json).equals(IMAGE)) {
+      hasOnlyImages = true;
+    } else if (field.equals(Truncation.PERMISSION) || field.equals("truncation")) {
       Truncation.permit(request, TaskFields.flag(field, json));
     } else if (field.equals("truncate_prompt_tokens") && TaskFields.word(json).equals("-1")) {
       // Clients of vLLM ask in this way for a cut at the model's limit.
       Truncation.permit(request, true);
-    } else if (field.equals("normalize") && route == TaskRoute.EMBEDDINGS) {
-      raw = !TaskFields.flag(field, json);
+    } else if (field.equals("normalize") || field.equals("normalized")) {
+      normalizes = TaskFields.flag(field, json);
+      raw = !normalizes;
     } else if (field.equals("encoding_format") && route == TaskRoute.EMBEDDINGS) {
       String format = TaskFields.word(json);
       base64 = format.equals("base64");
@@ -116,7 +190,7 @@ final class Embeddings implements TaskRequest {
             "field 'encoding_format' must be float or base64, not " + Excerpt.of(format));
       }
     } else {
-      json.skipChildren();
+      UnusualFields.skipOrRefuse(field, json);
     }
   }
 
@@ -201,7 +275,7 @@ final class Embeddings implements TaskRequest {
           .order(ByteOrder.LITTLE_ENDIAN)
           .asFloatBuffer()
           .get(vector);
-      if ((vector.length < size && !raw) || route == TaskRoute.OLLAMA_EMBED) {
+      if (!raw && (normalizes || vector.length < size || route == TaskRoute.OLLAMA_EMBED)) {
         double square = 0;
         for (float value : vector) {
           square += (double) value * value;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.executor.RequestLimits;
+import io.rhizome.node.executor.image.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
@@ -28,6 +29,8 @@ final class InputTexts {
    */
   private static final int MAX_TOKENS_OF_TEXT = 8_192;
 
+  private static final int IMAGE_HEAD_BYTES = 256;
+
   private final String field;
   private final List<ByteString> texts = new ArrayList<>();
   private long tokens;
@@ -49,7 +52,7 @@ final class InputTexts {
     // A string of the text would be one more copy of it.
     ByteString.Output utf8 = ByteString.newOutput();
     int characters = encode(json, utf8, field, texts.size());
-    tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + characters / CHARACTERS_PER_TOKEN);
+    tokens += estimateTokens(characters);
     texts.add(utf8.toByteString());
   }
 
@@ -85,6 +88,20 @@ final class InputTexts {
   /** An estimate, since only the node that runs the model knows the real count. */
   long tokens() {
     return tokens;
+  }
+
+  /** Like {@link #tokens}, for a model that takes images too. Each image counts as one token. */
+  long tokensBesideImages() {
+    return texts.stream().mapToLong(text -> isImage(text) ? 1 : estimateTokens(text.size())).sum();
+  }
+
+  private static long estimateTokens(int characters) {
+    return Math.min(MAX_TOKENS_OF_TEXT, 1 + characters / CHARACTERS_PER_TOKEN);
+  }
+
+  static boolean isImage(ByteString text) {
+    ByteString head = text.substring(0, Math.min(text.size(), IMAGE_HEAD_BYTES));
+    return MediaFormat.isImageRatherThanText(head.asReadOnlyByteBuffer().slice());
   }
 
   /** Adds the texts to a request as the input of that name. */

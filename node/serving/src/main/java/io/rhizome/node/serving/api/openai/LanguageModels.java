@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.api.openai;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.text.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
-import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.policy.access.Access;
@@ -23,6 +23,7 @@ import io.rhizome.text.Suggestions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -32,6 +33,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the models
@@ -120,18 +122,78 @@ public final class LanguageModels {
   }
 
   private CompletableFuture<List<ModelEntry>> listKnown(Caller caller) {
+    CompletableFuture<Map<String, EngineModelInfo>> details = engineDetails.fetch();
     return usable(caller, this::isUsable)
-        .thenCombine(
-            engineDetails.fetch(),
-            (usable, details) ->
-                usable.entrySet().stream()
-                    .map(each -> entry(each.getKey(), each.getValue(), details))
-                    .toList());
+        .thenCompose(
+            usable -> {
+              List<CompletableFuture<ModelEntry>> entries =
+                  usable.entrySet().stream()
+                      .map(each -> entry(caller, each.getKey(), each.getValue(), details))
+                      .toList();
+              return CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(done -> entries.stream().map(CompletableFuture::join).toList());
+            });
   }
 
-  private ModelEntry entry(String name, Residency held, Map<String, EngineModelInfo> details) {
-    EngineModelInfo info = details.getOrDefault(held.model(), EngineModelInfo.getDefaultInstance());
-    return new ModelEntry(name, aliases(name), held, info);
+  private CompletableFuture<ModelEntry> entry(
+      Caller caller,
+      String name,
+      Residency held,
+      CompletableFuture<Map<String, EngineModelInfo>> details) {
+    Target current = served.names().current(name, 0);
+    CompletableFuture<Optional<ModelTraits>> stored =
+        EngineResidency.isEngineModel(held)
+            ? CompletableFuture.completedFuture(Optional.empty())
+            : served
+                .manifestOf(
+                    current.model().equals(held.model()) ? current : new Target(held.model(), 0))
+                .handle((manifest, unknown) -> Optional.ofNullable(manifest).map(ModelTraits::of));
+    return details.thenCombine(
+        stored,
+        (all, traits) -> {
+          EngineModelInfo info =
+              all.getOrDefault(held.model(), EngineModelInfo.getDefaultInstance());
+          return new ModelEntry(
+              name,
+              aliases(name),
+              held,
+              info,
+              traits.orElse(ModelTraits.of(info)),
+              fallbacksOf(caller, name));
+        });
+  }
+
+  private List<String> fallbacksOf(Caller caller, String name) {
+    return served.names().fallback(name).models().stream()
+        .filter(model -> mayUse(caller, model))
+        .toList();
+  }
+
+  /**
+   * Returns the answer of {@code /api/show} for a stored model that generates no text. It is empty
+   * for any other name, for which an engine answers or the ingress refuses. Never fails.
+   */
+  public CompletableFuture<Optional<ObjectNode>> show(Caller caller, String asked) {
+    ModelKey wanted;
+    try {
+      wanted = read(asked);
+    } catch (MalformedException refusedByTheIngress) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    Target target = served.names().described(wanted.model(), wanted.version());
+    if (asked.isBlank()
+        || !mayUse(caller, wanted.model())
+        || served.isOfEngine(target.model())
+        || !hasVersion(wanted)) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return served
+        .manifestOf(target)
+        .handle(
+            (manifest, unknown) ->
+                Optional.ofNullable(manifest)
+                    .filter(model -> !ModelTraits.of(model).generates())
+                    .map(ModelEntry::shown));
   }
 
   /** Returns the oldest version of the mesh's Ollamas, because clients choose features by it. */
@@ -160,10 +222,13 @@ public final class LanguageModels {
         .filter(held -> held.state().isServed())
         .forEach(held -> models.merge(held.model(), held, LanguageModels::better));
     for (String alias : served.names().aliases()) {
-      Residency held = models.get(served.names().current(alias, 0).model());
-      if (held != null) {
-        models.putIfAbsent(alias, held);
-      }
+      Stream.concat(
+              Stream.of(served.names().current(alias, 0).model()),
+              fallbacksOf(caller, alias).stream())
+          .map(model -> models.get(model))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .ifPresent(held -> models.putIfAbsent(alias, held));
     }
     models.keySet().removeIf(name -> !mayUse(caller, name));
     SortedMap<String, CompletableFuture<Boolean>> usable = new TreeMap<>();
@@ -204,23 +269,6 @@ public final class LanguageModels {
                                 || !models.containsKey(each.getValue().model()))
                     .map(Map.Entry::getKey)
                     .toList());
-  }
-
-  /** Returns a ranker's activation; empty if it is not known. Never fails. */
-  public CompletableFuture<String> activation(Caller caller, String asked) {
-    ModelKey wanted;
-    try {
-      wanted = read(asked);
-    } catch (MalformedException refusedByTheIngress) {
-      return CompletableFuture.completedFuture("");
-    }
-    return mayUse(caller, wanted.model())
-        ? served
-            .parameters(served.names().described(wanted.model(), wanted.version()))
-            .handle(
-                (found, failure) ->
-                    found == null ? "" : found.getOrDefault(TaskOutputs.ACTIVATION, ""))
-        : CompletableFuture.completedFuture("");
   }
 
   /** Returns whether a request may ask for that version of a name in {@link #list}. */

@@ -38,6 +38,11 @@ final class Reranking implements TaskRequest {
   private int topN = Integer.MAX_VALUE;
   private boolean returnsDocuments;
   private boolean hasList;
+  private boolean rawScores;
+
+  /** The name of the model's activation; empty if release 0.5 pushed it. */
+  private String activation = "";
+
   private int count;
   private long tokens;
 
@@ -55,6 +60,11 @@ final class Reranking implements TaskRequest {
   static Reranking read(byte[] body, ModelMetadataResponse model, ModelInferRequest.Builder request)
       throws MalformedException {
     Reranking ranking = new Reranking();
+    ranking.activation =
+        model
+            .getOutputs(0)
+            .getParametersOrDefault(TaskOutputs.ACTIVATION, InferParameter.getDefaultInstance())
+            .getStringParam();
     // Cohere and Jina cut long documents by default.
     Truncation.permit(request, true);
     InputTexts query = new InputTexts(QUERY);
@@ -69,7 +79,9 @@ final class Reranking implements TaskRequest {
               readDocuments(json, documents);
               ranking.hasList = true;
             }
-            case "top_n" -> ranking.topN = TaskFields.positive(field, json);
+            case ScoreScale.RAW_SCORES -> ranking.rawScores = TaskFields.flag(field, json);
+            case "normalize", "use_activation" -> ranking.rawScores = !TaskFields.flag(field, json);
+            case "top_n", "top_k" -> ranking.topN = TaskFields.positive(field, json);
             case "return_documents" -> ranking.returnsDocuments = TaskFields.flag(field, json);
             case Truncation.PERMISSION, "truncation" ->
                 Truncation.permit(request, TaskFields.flag(field, json));
@@ -80,7 +92,7 @@ final class Reranking implements TaskRequest {
                         .setInt64Param(TaskFields.positive(field, json))
                         .build());
             case "rank_fields" -> requireTextField(json);
-            default -> json.skipChildren();
+            default -> UnusualFields.skipOrRefuse(field, json);
           }
         });
     query.addTo(request, QUERY);
@@ -161,6 +173,7 @@ final class Reranking implements TaskRequest {
   /** Writes the results, the best first. */
   private final class Results extends JsonResponse {
     private final FloatBuffer scores;
+    private final ScoreScale scale;
     private final Set<Integer> truncated;
     private final Iterator<Integer> order;
     private final char[] step = new char[STEP_CHARACTERS];
@@ -171,6 +184,10 @@ final class Reranking implements TaskRequest {
     Results(FloatBuffer scores, Set<Integer> truncated) throws IOException {
       this.scores = scores;
       this.truncated = truncated;
+      boolean logits =
+          IntStream.range(0, count).anyMatch(i -> ScoreScale.mustBeLogit(scores.get(i)));
+      this.scale =
+          ScoreScale.ofActivation(activation, logits ? ScoreScale.LOGIT : ScoreScale.PROBABILITY);
       this.order =
           IntStream.range(0, count)
               .boxed()
@@ -197,7 +214,7 @@ final class Reranking implements TaskRequest {
     private void beginResult(int index) throws IOException {
       json.writeStartObject();
       json.writeNumberField("index", index);
-      json.writeNumberField("relevance_score", scores.get(index));
+      json.writeNumberField("relevance_score", scale.toClient(scores.get(index), rawScores));
       if (truncated.contains(index)) {
         json.writeBooleanField("truncated", true);
       }

@@ -55,6 +55,14 @@ final class TaskFields {
     return json.getBooleanValue();
   }
 
+  /** Reads a short text, such as the name of a prompt. */
+  static String name(String field, JsonParser json) throws IOException, MalformedException {
+    if (json.currentToken() != JsonToken.VALUE_STRING) {
+      throw wrong(field, "a text", json);
+    }
+    return word(json);
+  }
+
   /** Returns the start of a value that should be short. */
   static String word(JsonParser json) throws IOException {
     return new String(

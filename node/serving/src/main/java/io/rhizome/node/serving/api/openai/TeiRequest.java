@@ -14,12 +14,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A request of Text Embeddings Inference (TEI), as one for {@code /v1/embeddings} or {@code
- * /v1/rerank}.
+ * A request of Text Embeddings Inference (TEI), or Cohere's for embeddings, as one for {@code
+ * /v1/embeddings} or {@code /v1/rerank}.
  */
 public final class TeiRequest {
   public static final String EMBED = "/embed";
   public static final String RERANK = "/rerank";
+  public static final String COHERE_EMBED = "/v2/embed";
 
   /** The fields that only get another name. */
   private static final Map<String, String> RENAMED =
@@ -33,9 +34,15 @@ public final class TeiRequest {
           "texts",
           "documents",
           "return_text",
-          "return_documents");
+          "return_documents",
+          ScoreScale.RAW_SCORES,
+          ScoreScale.RAW_SCORES);
+
+  private static final Map<String, String> RENAMED_OF_COHERE =
+      Map.of("texts", "input", "images", "input", "output_dimension", "dimensions");
 
   private final boolean embeds;
+  private final boolean ofCohere;
   private final String model;
 
   /** The JSON of each field that is passed on, as a view of the body. */
@@ -43,26 +50,34 @@ public final class TeiRequest {
 
   private boolean normalizes = true;
   private boolean truncates = true;
-  private boolean rawScores;
+
   private String unsupported = "";
 
-  private TeiRequest(boolean embeds, String model) {
-    this.embeds = embeds;
+  private TeiRequest(String path, String model) {
+    this.embeds = !path.equals(RERANK);
+    this.ofCohere = path.equals(COHERE_EMBED);
     this.model = model;
+  }
+
+  /** Returns whether a path is TEI's or Cohere's for embeddings. */
+  public static boolean embedsAt(String path) {
+    return path.equals(EMBED) || path.equals(COHERE_EMBED);
   }
 
   /**
    * Reads a body. Returns empty for Cohere's form of {@link #RERANK}, which has no {@code texts}.
    */
   public static Optional<TeiRequest> read(String path, byte[] body) throws MalformedException {
-    TeiRequest request =
-        new TeiRequest(path.equals(EMBED), JsonRequestBody.read(body).model().orElse(""));
+    TeiRequest request = new TeiRequest(path, JsonRequestBody.read(body).model().orElse(""));
     TaskFields.read(body, (field, json) -> request.readField(field, json, body));
     if (!request.embeds && !request.values.containsKey("documents")) {
       return Optional.empty();
     }
     if (request.embeds && !request.values.containsKey("input")) {
-      throw new MalformedException("field 'inputs' is missing; send a text or a list of texts");
+      throw new MalformedException(
+          request.ofCohere
+              ? "field 'texts' is missing; send a list of texts, or one of images in 'images'"
+              : "field 'inputs' is missing; send a text or a list of texts");
     }
     if (!request.unsupported.isEmpty()) {
       throw new MalformedException(
@@ -77,20 +92,31 @@ public final class TeiRequest {
     int start = (int) json.currentTokenLocation().getByteOffset();
     if (field.equals("normalize")) {
       normalizes = TaskFields.flag(field, json);
+    } else if (field.equals(Truncation.PERMISSION) && ofCohere) {
+      truncates = !TaskFields.word(json).equals("NONE");
+      unsupported = TaskFields.word(json).matches("NONE|END") ? unsupported : field;
+    } else if (field.equals("images") && ofCohere) {
+      values.put("modality", ByteString.copyFromUtf8("\"image\""));
     } else if (field.equals(Truncation.PERMISSION)) {
       truncates = TaskFields.flag(field, json);
-    } else if (field.equals("raw_scores")) {
-      rawScores = TaskFields.flag(field, json);
-    } else if (field.equals("prompt_name")
-        || (field.equals("truncation_direction")
-            && !TaskFields.word(json).equalsIgnoreCase("right"))) {
+    } else if ((field.equals("truncation_direction")
+            && !TaskFields.word(json).equalsIgnoreCase("right"))
+        || (field.equals("inputs") && ofCohere)) {
       unsupported = field;
     } else if (field.equals("inputs") || field.equals("texts")) {
       // A later error would have the field's new name.
       InputTexts.skipWhole(field, json);
     }
     json.skipChildren();
-    String name = RENAMED.get(field);
+    // The model or its engine obeys or refuses the unusual fields.
+    String name =
+        (ofCohere ? RENAMED_OF_COHERE : RENAMED)
+            .getOrDefault(
+                field, UnusualFields.has(field) && !field.equals("normalize") ? field : null);
+    if ("input".equals(name) && values.containsKey(name)) {
+      throw new MalformedException(
+          "field '%s' gives the inputs a second time; send one list".formatted(field));
+    }
     if (name != null) {
       json.finishToken();
       values.put(
@@ -122,28 +148,8 @@ public final class TeiRequest {
     return body.concat(ByteString.copyFromUtf8(options)).toByteArray();
   }
 
-  /**
-   * Begins the answer. TEI's score is the sigmoid of a logit, whatever the model's own activation
-   * is.
-   */
-  public TeiResponse newAnswer(String activation) {
-    return new TeiResponse(
-        normalizes,
-        score ->
-            switch (activation) {
-              case "Identity" -> scoreOf(score);
-              case "Sigmoid" -> rawScores ? logit(score) : score;
-              case "Tanh" -> scoreOf(logit((score + 1) / 2) / 2);
-              default -> score;
-            });
-  }
-
-  private double scoreOf(double logit) {
-    return rawScores ? logit : 1 / (1 + Math.exp(-logit));
-  }
-
-  private static double logit(double share) {
-    double inside = Math.max(Float.MIN_VALUE, Math.min(Math.nextDown(1f), share));
-    return Math.log(inside / (1 - inside));
+  /** Begins the answer. */
+  public TeiResponse newAnswer() {
+    return new TeiResponse(normalizes, ofCohere);
   }
 }

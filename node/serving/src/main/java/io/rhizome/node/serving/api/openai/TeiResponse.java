@@ -12,7 +12,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
-import java.util.function.DoubleUnaryOperator;
 
 /**
  * Turns the answer of {@code /v1/embeddings} or {@code /v1/rerank} into TEI's list, chunk by chunk.
@@ -37,7 +36,7 @@ public final class TeiResponse {
           .build();
 
   private final boolean normalizes;
-  private final DoubleUnaryOperator score;
+  private final boolean ofCohere;
   private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
   private final JsonParser in;
   private final JsonGenerator out;
@@ -47,12 +46,19 @@ public final class TeiResponse {
   /** The field of the answer that is being read. */
   private String section = "";
 
-  TeiResponse(boolean normalizes, DoubleUnaryOperator score) {
+  TeiResponse(boolean normalizes, boolean ofCohere) {
     this.normalizes = normalizes;
-    this.score = score;
+    this.ofCohere = ofCohere;
     try {
       this.in = JSON.createNonBlockingByteArrayParser();
       this.out = JSON.createGenerator(piece);
+      if (ofCohere) {
+        out.writeStartObject();
+        out.writeStringField("id", "");
+        out.writeStringField("response_type", "embeddings_by_type");
+        out.writeObjectFieldStart("embeddings");
+        out.writeFieldName("float");
+      }
       out.writeStartArray();
     } catch (IOException e) {
       throw new UncheckedIOException("writing to memory cannot fail", e);
@@ -68,6 +74,10 @@ public final class TeiResponse {
       JsonStreamContext place = in.getParsingContext();
       if (place.inRoot()) {
         out.writeEndArray();
+        if (ofCohere) {
+          out.writeEndObject();
+          out.writeEndObject();
+        }
       } else if (token == JsonToken.FIELD_NAME && place.getNestingDepth() == 1) {
         section = in.currentName();
       } else if (section.equals("data")) {
@@ -134,7 +144,7 @@ public final class TeiResponse {
       out.writeNumberField("index", in.getIntValue());
     } else if (token.isScalarValue() && "relevance_score".equals(field)) {
       requireNumber(token, place);
-      out.writeNumberField("score", (float) score.applyAsDouble(in.getDoubleValue()));
+      out.writeNumberField("score", in.getFloatValue());
     } else if (token == JsonToken.VALUE_STRING && "text".equals(field)) {
       out.writeStringField("text", in.getText());
     }

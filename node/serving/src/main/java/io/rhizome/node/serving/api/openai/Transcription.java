@@ -50,6 +50,11 @@ record Transcription(boolean plain) implements TaskRequest {
         files.add(UnsafeByteOperations.unsafeWrap(body, part.start(), part.length()));
       } else if (name.equals("response_format")) {
         format = form.text(name, part, MAX_VALUE_BYTES);
+      } else if ((name.equals("task") || name.equals("translate"))
+          && form.text(name, part, MAX_VALUE_BYTES).matches("(?i)translate|true")) {
+        throw new MalformedException(
+            "field '%s' asks for a translation, which this model cannot make; leave it out"
+                .formatted(name));
       } else if (name.equals("stream")
           && form.text(name, part, MAX_VALUE_BYTES).equalsIgnoreCase("true")) {
         throw new MalformedException("field 'stream' is not supported by this model; leave it out");

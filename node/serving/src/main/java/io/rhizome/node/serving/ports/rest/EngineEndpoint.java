@@ -14,6 +14,7 @@ import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.serving.api.openai.LanguageModels;
 import io.rhizome.node.serving.api.openai.TeiRequest;
 import io.rhizome.node.serving.engine.ResponseOrigin;
+import io.rhizome.node.serving.engine.ShowRequest;
 import io.rhizome.text.Excerpt;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -72,15 +73,38 @@ final class EngineEndpoint implements HttpService {
       return HttpResponse.of(HttpStatus.valueOf(unknown.status()), MediaType.JSON, unknown.body());
     }
     LanguageModelCall answer = LanguageModelCall.of(this, parts, ctx, http.headers());
-    boolean mayBeTei = path(ctx).equals(TeiRequest.EMBED) || path(ctx).equals(TeiRequest.RERANK);
+    boolean mayBeTei = TeiRequest.embedsAt(path(ctx)) || path(ctx).equals(TeiRequest.RERANK);
     var unused =
         parts
             .read(ctx, http)
             .thenCompose(
                 body ->
                     mayBeTei ? readTei(ctx, body, answer) : CompletableFuture.completedFuture(body))
-            .whenComplete(answer::received);
+            .whenComplete(
+                (body, failure) -> {
+                  if (body != null && path(ctx).equals("/api/show")) {
+                    show(ctx, body, answer);
+                  } else {
+                    answer.received(body, failure);
+                  }
+                });
     return answer.response();
+  }
+
+  /** Describes a stored model that generates no text. An engine describes any other. */
+  private void show(ServiceRequestContext ctx, BodyReader.Body body, LanguageModelCall answer) {
+    var unused =
+        CompletableFuture.completedFuture(ShowRequest.modelIn(body.bytes()))
+            .thenCompose(name -> models.show(RestGuard.caller(ctx), name))
+            .whenComplete(
+                (shown, failure) -> {
+                  if (shown != null && shown.isPresent()) {
+                    body.release();
+                    answer.respond(shown.get());
+                  } else {
+                    answer.received(body, null);
+                  }
+                });
   }
 
   private CompletableFuture<BodyReader.Body> readTei(

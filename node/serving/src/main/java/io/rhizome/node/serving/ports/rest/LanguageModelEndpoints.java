@@ -12,15 +12,19 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.base.error.ApiErrors;
+import io.rhizome.node.base.error.ErrorCode;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.mesh.feature.Permission;
+import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.api.openai.LanguageModels;
 import io.rhizome.node.serving.api.openai.ModelEntry;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters.ModelKey;
+import io.rhizome.text.Excerpt;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The lists of models in the forms of OpenAI's API and of Ollama's. */
+/** The lists of models in the forms of OpenAI's API, of Ollama's and of TEI's. */
 final class LanguageModelEndpoints {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -51,6 +55,7 @@ final class LanguageModelEndpoints {
         "/api/version",
         (ctx, request) ->
             HttpResponse.of(models.ollamaVersion().thenApply(LanguageModelEndpoints::version)));
+    get(server, "/info", of(this::teiInfo));
     // Engines have models whose names contain slashes.
     server
         .route()
@@ -99,6 +104,39 @@ final class LanguageModelEndpoints {
                         .toString()))
         .orElseGet(
             () -> RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked, wanted)));
+  }
+
+  /** Describes the model of the parameter {@code model}, or else the caller's only one. */
+  private HttpResponse teiInfo(ServiceRequestContext ctx, List<ModelEntry> usable) {
+    String asked = ctx.queryParams().get("model", "");
+    String name = asked.isEmpty() ? "" : models.meshName(asked);
+    List<ModelEntry> fitting =
+        usable.stream()
+            .filter(model -> model.traits().embeds() || model.traits().ranks())
+            .filter(model -> name.isEmpty() ? isOwnEntry(model, usable) : model.name().equals(name))
+            .toList();
+    if (fitting.size() == 1) {
+      return json(fitting.get(0).teiInfo().toString());
+    }
+    return RestErrors.respond(
+        ctx,
+        fitting.isEmpty()
+            ? new ServingError(
+                ErrorCode.UNKNOWN_MODEL,
+                "no embedder or ranker%s is served; GET /v1/models has all models"
+                    .formatted(asked.isEmpty() ? "" : " " + Excerpt.of(asked)))
+            : new ServingError(
+                ErrorCode.INVALID,
+                "the request names no model, and nodes run %d that fit; add ?model=NAME to the path, or use a key that may use only one"
+                    .formatted(fitting.size())));
+  }
+
+  /** True for a stored model, unless the entry is an alias of one that is listed too. */
+  private static boolean isOwnEntry(ModelEntry model, List<ModelEntry> usable) {
+    String own = model.held().model();
+    return !EngineResidency.isEngineModel(model.held())
+        && (own.equals(model.name())
+            || usable.stream().noneMatch(other -> other.name().equals(own)));
   }
 
   private static HttpResponse ollamaList(Stream<ObjectNode> entries) {

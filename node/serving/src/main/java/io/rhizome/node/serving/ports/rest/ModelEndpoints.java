@@ -94,6 +94,8 @@ final class ModelEndpoints {
     get(server, "/v2", (caller, m, v) -> done(message(served.server())));
     open(server, "/v2/health/live", (ctx, request) -> json(Map.of("live", true)));
     open(server, "/v2/health/ready", (ctx, request) -> ready());
+    // Clients of TEI, llama.cpp and vLLM look here.
+    open(server, "/health", (ctx, request) -> ready());
     get(
         server,
         "/v2/models",

@@ -172,6 +172,7 @@ public final class RestServer implements AutoCloseable {
       at(builder, path, HttpMethod.POST).build(engines);
     }
     at(builder, TeiRequest.EMBED, HttpMethod.POST).build(engines);
+    at(builder, TeiRequest.COHERE_EMBED, HttpMethod.POST).build(engines);
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines, blocking);
     new ModelEndpoints(

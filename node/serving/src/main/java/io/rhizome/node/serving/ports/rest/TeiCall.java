@@ -12,12 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/**
- * A request of TEI's API with the model that answers it.
- *
- * @param activation that of a ranker; empty if it is not known
- */
-record TeiCall(TeiRequest request, String model, String activation) {
+/** A request of TEI's API with the model that answers it. */
+record TeiCall(TeiRequest request, String model) {
   /** Reads a body, and finds its model. Completes with empty if the request is not one of TEI. */
   static CompletableFuture<Optional<TeiCall>> read(
       ServiceRequestContext ctx, BodyReader.Body body, LanguageModels models) {
@@ -41,11 +37,7 @@ record TeiCall(TeiRequest request, String model, String activation) {
     return (named.isBlank()
             ? findOnlyModel(caller, request.route(), models)
             : CompletableFuture.completedFuture(named))
-        .thenCompose(
-            model ->
-                models
-                    .activation(caller, model)
-                    .thenApply(activation -> Optional.of(new TeiCall(request, model, activation))));
+        .thenApply(model -> Optional.of(new TeiCall(request, model)));
   }
 
   private static CompletableFuture<String> findOnlyModel(

@@ -23,9 +23,14 @@ class ModelEntryTest {
           .setTag("{\"name\":\"smol:135m\",\"size\":145,\"digest\":\"b0cf\"}")
           .build();
 
+  private static ModelEntry entry(
+      String name, List<String> aliases, Residency held, EngineModelInfo info) {
+    return new ModelEntry(name, aliases, held, info, ModelTraits.of(info), List.of());
+  }
+
   @Test
   void showsTheEnginesNameAndDetails() {
-    ModelEntry entry = new ModelEntry("smol-135m", List.of("smol:135m"), HELD, OF_OLLAMA);
+    ModelEntry entry = entry("smol-135m", List.of("smol:135m"), HELD, OF_OLLAMA);
 
     assertThat(entry.tag())
         .hasToString(
@@ -37,7 +42,7 @@ class ModelEntryTest {
 
   @Test
   void showsARenamedModelUnderItsNewName() {
-    ModelEntry entry = new ModelEntry("chat", List.of("smol:135m"), HELD, OF_OLLAMA);
+    ModelEntry entry = entry("chat", List.of("smol:135m"), HELD, OF_OLLAMA);
 
     assertThat(entry.tag().path("model").asText()).isEqualTo("chat");
   }
@@ -45,8 +50,7 @@ class ModelEntryTest {
   @Test
   void listsTheModelOfAnOlderNodeWithWhatGossipSays() {
     ModelEntry entry =
-        new ModelEntry(
-            "smol-135m", List.of("smol:135m"), HELD, EngineModelInfo.getDefaultInstance());
+        entry("smol-135m", List.of("smol:135m"), HELD, EngineModelInfo.getDefaultInstance());
 
     assertThat(entry.isLoaded()).isTrue();
     assertThat(entry.running().path("model").asText()).isEqualTo("smol:135m");

@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.executor.Prompts;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
@@ -20,6 +23,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TaskRouteTest {
   private static final ModelMetadataResponse EMBEDDER = model("embedding", "text");
@@ -124,7 +129,77 @@ class TaskRouteTest {
         .isEqualTo("\1\0\0\0a\1\0\0\0b\1\0\0\0c");
     assertThat(answer(task, floats(3, List.of(2), -2, 0.5f, -1)))
         .isEqualTo(
-            "{'results':[{'index':1,'relevance_score':0.5},{'index':2,'relevance_score':-1.0,'truncated':true}],'model':'m','usage':{'prompt_tokens':6,'total_tokens':6}}");
+            "{'results':[{'index':1,'relevance_score':0.62245935},{'index':2,'relevance_score':0.26894143,'truncated':true}],'model':'m','usage':{'prompt_tokens':6,'total_tokens':6}}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Identity,0,false,0.5",
+    "Identity,0.5,true,0.5",
+    "Sigmoid,0.5,false,0.5",
+    "Sigmoid,0.5,true,0.0",
+    "Tanh,0,false,0.5"
+  })
+  void scalesAScoreByItsModelsActivation(String activation, float given, boolean raw, String shown)
+      throws Exception {
+    ModelMetadataResponse.Builder ranker = RANKER.toBuilder();
+    ranker
+        .getOutputsBuilder(0)
+        .putParameters(
+            "activation", InferParameter.newBuilder().setStringParam(activation).build());
+    String body = "{'query':'q','documents':['a'],'raw_scores':%s}".formatted(raw);
+
+    assertThat(answer(read("/v1/rerank", ranker.build(), body), floats(1, List.of(), given)))
+        .contains("'relevance_score':" + shown + "}");
+  }
+
+  @Test
+  void passesTheChoiceOfAPromptOnSoThatAnOldHolderRefusesIt() throws Exception {
+    read(
+        "/api/embed",
+        EMBEDDER,
+        "{'input':'a','input_type':'query','user':'u','precision':'float32'}");
+
+    assertThat(request.getParametersOrThrow("input_type").getStringParam()).isEqualTo("query");
+    assertThat(request.getOutputs(0).getName()).isEqualTo("prompted_embedding");
+  }
+
+  @Test
+  void refusesTheFieldsThatItWouldNotObey() {
+    assertRefused(
+        "/v1/embeddings", EMBEDDER, "{'input':'a','instruction':'Find'}", "'instruction'");
+    assertRefused(
+        "/v1/embeddings", EMBEDDER, "{'input':'a','embedding_types':['float','int8']}", "'int8'");
+    assertRefused(
+        "/api/embed",
+        EMBEDDER,
+        "{'input':'a','truncate_prompt_tokens':9}",
+        "'truncate_prompt_tokens'");
+    assertRefused("/v1/rerank", RANKER, "{'prompt_name':'query'}", "'prompt_name'");
+    assertRefused("/v1/embeddings", EMBEDDER, "{'input':[{'image':'a'}]}", "embeds only texts");
+    assertRefused(
+        "/v1/embeddings",
+        model("embedding", "text_or_image"),
+        "{'input':'https://a.example/a.png','modality':'image'}",
+        "fetch no URLs");
+  }
+
+  @Test
+  void putsAPromptBeforeTheTextsOfAGgufEmbedder() throws Exception {
+    byte[] body =
+        "{\"input\":[\"a\",\"b\"],\"input_type\":\"query\",\"model\":\"m\"}"
+            .getBytes(StandardCharsets.UTF_8);
+
+    EngineRequest sent =
+        PromptedTexts.apply(
+            new EngineRequest("POST", "/v1/embeddings", Map.of(), body),
+            Prompts.NONE.with(Map.of("prompt.query", "q: ")),
+            1_000,
+            new InFlightBytes(1 << 20, () -> 0).hold());
+
+    assertThat(sent.body())
+        .asString(StandardCharsets.UTF_8)
+        .isEqualTo("{\"input\":[\"q: a\",\"q: b\"],\"model\":\"m\"}");
   }
 
   @Test

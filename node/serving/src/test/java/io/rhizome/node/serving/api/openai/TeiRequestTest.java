@@ -33,29 +33,41 @@ class TeiRequestTest {
         .isEqualTo(json("{'model':'m','dimensions':2,'input':'é','truncate':true}"));
     assertThat(
             byteByByte(
-                request.newAnswer(""),
+                request.newAnswer(),
                 "{'data':[{'index':0,'embedding':[3,4.0]},{'embedding':[0,-2e-3],'index':1}],'usage':{'total_tokens':2}}\n"))
         .isEqualTo("[[0.6,0.8],[0.0,-1.0]]");
   }
 
   @Test
-  void ranksByTheSigmoidUnlessRawScoresAreWanted() throws Exception {
-    String answer = "{'results':[{'index':1,'relevance_score':%s,'document':{'text':'é'}}]}";
+  void ranksAndPassesOnTheWishForRawScores() throws Exception {
+    TeiRequest request = read("/rerank", "{'texts':[],'raw_scores':true}");
+    String answer = "{'results':[{'index':1,'relevance_score':2.5,'document':{'text':'é'}}]}";
 
-    assertThat(
-            byteByByte(read("/rerank", "{'texts':[]}").newAnswer("Identity"), answer.formatted(0)))
-        .isEqualTo("[{'index':1,'score':0.5,'text':'é'}]");
-    assertThat(
-            byteByByte(
-                read("/rerank", "{'texts':[],'raw_scores':true}").newAnswer("Sigmoid"),
-                answer.formatted(0.5)))
-        .contains("'score':0.0");
+    assertThat(request.translate("m"))
+        .isEqualTo(json("{'model':'m','documents':[],'raw_scores':true,'truncate':true}"));
+    assertThat(byteByByte(request.newAnswer(), answer))
+        .isEqualTo("[{'index':1,'score':2.5,'text':'é'}]");
+  }
+
+  @Test
+  void embedsInCoheresForm() throws Exception {
+    TeiRequest request =
+        read("/v2/embed", "{'texts':['a'],'input_type':'search_query','truncate':'NONE'}");
+
+    assertThat(request.translate("m"))
+        .isEqualTo(
+            json("{'model':'m','input':['a'],'input_type':'search_query','truncate':false}"));
+    assertThat(byteByByte(request.newAnswer(), "{'data':[{'index':0,'embedding':[3,4]}]}"))
+        .isEqualTo(
+            "{'id':'','response_type':'embeddings_by_type','embeddings':{'float':[[0.6,0.8]]}}");
   }
 
   @Test
   void leavesCoheresFormAloneAndRefusesWhatItCannotApply() throws Exception {
     assertThat(TeiRequest.read("/rerank", json("{'query':'a','documents':['b']}"))).isEmpty();
-    assertThatThrownBy(() -> read("/embed", "{'inputs':'a','prompt_name':'query'}"))
-        .hasMessageContaining("'prompt_name'");
+    assertThatThrownBy(() -> read("/embed", "{'inputs':'a','truncation_direction':'Left'}"))
+        .hasMessageContaining("'truncation_direction'");
+    assertThatThrownBy(() -> read("/v2/embed", "{'texts':['a'],'truncate':'START'}"))
+        .hasMessageContaining("'truncate'");
   }
 }
