@@ -15,6 +15,7 @@ import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;
+import io.rhizome.v1.ExplainedFallback;
 import io.rhizome.v1.ExplainedHolder;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.ShowModelRequest;
@@ -131,7 +132,8 @@ public final class ExplainCommand implements Callable<Integer> {
                   "the chosen node computes it with %s in %s%n",
                   shown.getRuntime(), shown.getPrecision()));
     }
-    return response.getChosen().isEmpty() ? ExitStatus.FAILED : 0;
+    boolean fallsBack = response.getFallbacksList().stream().anyMatch(ExplainedFallback::getChosen);
+    return response.getChosen().isEmpty() && !fallsBack ? ExitStatus.FAILED : 0;
   }
 
   /** Only the chosen node knows its runtime. The explanation holds even if it does not tell. */
@@ -228,6 +230,13 @@ public final class ExplainCommand implements Callable<Integer> {
       out.println("cached share of the prompt: " + cachedShares(response));
     }
     out.println(outcome(response));
+    for (ExplainedFallback other : response.getFallbacksList()) {
+      out.println(
+          other.getChosen()
+              ? "the request would fall back to %s, %s"
+                  .formatted(other.getModel(), other.getVerdict())
+              : "fallback %s: %s".formatted(other.getModel(), other.getVerdict()));
+    }
     if (response.getSharedByCount() > 1) {
       out.println(
           "texts or images would be shared by " + String.join(", ", response.getSharedByList()));

@@ -73,6 +73,22 @@ record ReportTables(PrintWriter out, ZoneId zone) {
         "OUT",
         "FIRST TOKEN P99");
     print(
+        answer.getTotal().getModelsList().stream()
+            .flatMap(
+                model ->
+                    new TreeMap<>(model.getInPlaceOfMap())
+                        .entrySet().stream()
+                            .map(
+                                asked ->
+                                    List.of(
+                                        asked.getKey(),
+                                        model.getModel(),
+                                        asked.getValue().toString())))
+            .toList(),
+        "ASKED FOR",
+        "FELL BACK TO",
+        "REQUESTS");
+    print(
         answer.getTotal().getLinksList().stream()
             .filter(
                 link ->

@@ -7,6 +7,7 @@ import io.rhizome.node.mesh.members.Weights;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.names.ModelNames.Target;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.api.continuation.PlainRequest;
 import io.rhizome.node.serving.dispatch.Serving;
@@ -75,6 +76,7 @@ public final class RouteExplainer {
     RequestHints hints =
         RequestHints.of(asked.getPriority().isEmpty() ? null : asked.getPriority(), null);
     Target target = names.current(asked.getModel(), asked.getVersion());
+    boolean isVersioned = asked.getVersion() != 0;
     String origin = asked.getOrigin().isEmpty() ? region : asked.getOrigin();
     long usualBytes = asked.getBody().isEmpty() ? DEFAULT_BYTES : asked.getBody().size();
     long bytes = asked.getBytes() == 0 ? usualBytes : asked.getBytes();
@@ -89,11 +91,11 @@ public final class RouteExplainer {
       Prompt unseen = Prompt.of((int) Math.min(bytes, Integer.MAX_VALUE), List.of());
       return serving
           .explain(request, unseen, loops.timers())
-          .thenApply(explanation -> response(request, explanation, Optional.empty()));
+          .thenApply(explanation -> response(request, explanation, Optional.empty(), isVersioned));
     }
     if (asked.getBody().isEmpty()) {
       return CompletableFuture.completedFuture(
-          response(request, serving.explain(request), Optional.empty()));
+          response(request, serving.explain(request), Optional.empty(), isVersioned));
     }
     Prompt prompt = serving.promptReader().read(asked.getBody().toByteArray(), asked.getTenant());
     if (prompt.isEmpty()) {
@@ -103,11 +105,14 @@ public final class RouteExplainer {
     Optional<String> denialReason = PlainRequest.denialReason(asked.getBody().toByteArray());
     return serving
         .explain(request, prompt, loops.timers())
-        .thenApply(explanation -> response(request, explanation, denialReason));
+        .thenApply(explanation -> response(request, explanation, denialReason, isVersioned));
   }
 
   private ExplainResponse response(
-      Request request, Explanation explanation, Optional<String> denialReason) {
+      Request request,
+      Explanation explanation,
+      Optional<String> denialReason,
+      boolean isVersioned) {
     ExplainResponse.Builder response =
         ExplainResponse.newBuilder()
             .setNodeId(self.toString())
@@ -144,7 +149,54 @@ public final class RouteExplainer {
                         .setNodeId(change.node().toString())
                         .setName(serving.view().nameOf(change.node()))
                         .setCondition(change.condition())));
+    if (!isVersioned) {
+      addFallbacks(request, explanation, response);
+    }
     return response.build();
+  }
+
+  private void addFallbacks(Request request, Explanation own, ExplainResponse.Builder response) {
+    String asked = request.alias().isEmpty() ? request.model() : request.alias();
+    FallbackSpec fallback = names.fallback(asked);
+    boolean needed = findTimelyHolder(own, fallback).isEmpty();
+    for (String model : fallback.models()) {
+      Target target = names.current(model, 0);
+      Request other =
+          target
+              .orAlias(asked)
+              .entering(request.bytes())
+              .withPriority(request.priority())
+              .withClient(request.client());
+      Optional<String> denial =
+          serving.mayUse(request.client().tenant(), model)
+              ? names.checkVectors(new Target(request.model(), request.version()), target, false)
+              : Optional.of("the tenant may not use it");
+      Optional<String> holder =
+          denial.isPresent()
+              ? Optional.empty()
+              : findTimelyHolder(serving.explain(other), fallback);
+      response
+          .addFallbacksBuilder()
+          .setModel(model)
+          .setChosen(needed && holder.isPresent())
+          .setVerdict(
+              holder
+                  .map("on "::concat)
+                  .or(() -> denial)
+                  .orElse("no allowed holder is in reach and can begin in time"));
+      needed &= holder.isEmpty();
+    }
+  }
+
+  /** Returns the name of a holder for which a request with a fallback would wait. */
+  private Optional<String> findTimelyHolder(Explanation explanation, FallbackSpec fallback) {
+    return explanation.holders().stream()
+        .filter(holder -> !holder.excluded() && !holder.node().isDoubted())
+        .map(Explanation.Holder::node)
+        .filter(
+            node -> node.load().queueNanos() - node.loadAgeNanos() <= fallback.after().toNanos())
+        .map(node -> serving.view().nameOf(node.id()))
+        .findFirst();
   }
 
   /** Says who would continue a stream. {@code denialReason} is what forbids it in the body. */

@@ -161,6 +161,7 @@ public final class EngineHttp implements AutoCloseable {
   private static boolean isForwarded(String name, String value) {
     return !CONNECTION_HEADERS.contains(name)
         && !name.equals(EngineRequest.INSIST)
+        && !name.equals(EngineRequest.MAX_WAIT)
         && !name.equals(EngineRequest.CACHE_SALT)
         && !name.equals(NameWeights.HEADER)
         && HttpHeaderValidationUtil.validateToken(name) < 0

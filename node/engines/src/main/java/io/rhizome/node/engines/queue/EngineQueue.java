@@ -101,7 +101,7 @@ public final class EngineQueue {
       Requester requester,
       Function<ResponseListener, StreamHandle> send,
       ResponseListener listener) {
-    Run run = new Run(model, new SilentWork(request), requester, send, listener);
+    Run run = new Run(model, request, requester, send, listener);
     synchronized (this) {
       slots.declare(model.slots());
       runs.add(run);
@@ -230,13 +230,20 @@ public final class EngineQueue {
         : draining.stream().filter(run -> run.isSilent(now)).toList();
   }
 
-  /** Takes the slots from requests whose clients have stalled. Call it a few times a second. */
+  /**
+   * Takes the slots from requests whose clients have stalled, and rejects those that may wait no
+   * longer. Call it a few times a second.
+   */
   public void tick() {
     synchronized (this) {
       long now = clock.getAsLong();
       for (Run run : List.copyOf(runs)) {
         if (run.begun && run.demand <= 0 && now - run.progressNanos >= STALL_NANOS) {
           run.leave(false);
+        } else if (run.sent == null
+            && now - run.queuedNanos >= run.maxWaitNanos
+            && admission.cancel(now, run.ticket)) {
+          run.reject("no slot of the engine became free in time", 0);
         }
       }
     }
@@ -259,6 +266,8 @@ public final class EngineQueue {
     private final Ticket<Run> ticket;
     private final Priority priority;
     private final SilentWork work;
+    private final long queuedNanos = clock.getAsLong();
+    private final long maxWaitNanos;
     private final Function<ResponseListener, StreamHandle> send;
     private final ResponseListener listener;
     private final ResponseListener chunkListener;
@@ -287,7 +296,7 @@ public final class EngineQueue {
 
     Run(
         EngineModel model,
-        SilentWork work,
+        EngineRequest request,
         Requester requester,
         Function<ResponseListener, StreamHandle> send,
         ResponseListener listener) {
@@ -299,7 +308,8 @@ public final class EngineQueue {
               requester.deadlineNanos(),
               this);
       this.priority = requester.priority();
-      this.work = work;
+      this.work = new SilentWork(request);
+      this.maxWaitNanos = request.maxWaitNanos();
       this.timed = model.loaded();
       this.send = send;
       this.listener = listener;

@@ -54,7 +54,27 @@ final class TokenMetrics implements MultiCollector {
         .forEach(
             (model, texts) ->
                 truncated.dataPoint(count(Labels.of("model", model), texts.doubleValue())));
-    return MetricSnapshots.of(tokens.build(), seconds.build(), first.build(), truncated.build());
+    CounterSnapshot.Builder fallbacks =
+        CounterSnapshot.builder()
+            .name("rhizome_fallbacks")
+            .help(
+                "Requests of this node's clients that a fallback answered, because the model of the asked name was away or busy");
+    counters
+        .fallbacks()
+        .forEach(
+            (answer, requests) ->
+                fallbacks.dataPoint(
+                    count(
+                        Labels.of(
+                            "asked",
+                            answer.asked(),
+                            "model",
+                            answer.model(),
+                            "reason",
+                            answer.busy() ? "busy" : "away"),
+                        requests.doubleValue())));
+    return MetricSnapshots.of(
+        tokens.build(), seconds.build(), first.build(), truncated.build(), fallbacks.build());
   }
 
   private static CounterDataPointSnapshot count(Labels labels, double value) {

@@ -10,7 +10,11 @@ import java.util.TreeMap;
 
 /** The sums of one model's requests. Not thread-safe. */
 final class ModelSum {
+  /** The most names for which a model's answers as a fallback are told apart. */
+  private static final int MAX_ASKED_NAMES = 8;
+
   private final Map<String, Long> failed = new TreeMap<>();
+  private final Map<String, Long> inPlaceOf = new TreeMap<>();
   private final Latencies latency = new Latencies();
   private final Latencies firstToken = new Latencies();
   private long succeeded;
@@ -33,6 +37,11 @@ final class ModelSum {
   void addSuccess(long nanos) {
     succeeded++;
     latency.add(nanos);
+  }
+
+  void addFallbacks(String asked, long count) {
+    boolean fits = inPlaceOf.size() < MAX_ASKED_NAMES || inPlaceOf.containsKey(asked);
+    inPlaceOf.merge(fits ? asked : ReportSum.OTHER_MODELS, count, Long::sum);
   }
 
   void addFailures(String reason, long count) {
@@ -58,6 +67,7 @@ final class ModelSum {
   void addCounts(ModelReport other) {
     succeeded += other.getSucceeded();
     other.getFailedMap().forEach(this::addFailures);
+    other.getInPlaceOfMap().forEach(this::addFallbacks);
     addTokens(other.getInputTokens(), other.getOutputTokens());
   }
 
@@ -68,6 +78,8 @@ final class ModelSum {
     outputTokens = Math.max(0, outputTokens - other.getOutputTokens());
     other.getFailedMap().forEach((reason, count) -> addFailures(reason, -count));
     failed.values().removeIf(count -> count <= 0);
+    other.getInPlaceOfMap().forEach((asked, count) -> addFallbacks(asked, -count));
+    inPlaceOf.values().removeIf(count -> count <= 0);
   }
 
   /** Returns the reports of the busiest models, followed by the sum of the others. */
@@ -100,6 +112,7 @@ final class ModelSum {
             .setModel(model)
             .setSucceeded(succeeded)
             .putAllFailed(failed)
+            .putAllInPlaceOf(inPlaceOf)
             .setInputTokens(inputTokens)
             .setOutputTokens(outputTokens);
     if (latency.count() > 0) {

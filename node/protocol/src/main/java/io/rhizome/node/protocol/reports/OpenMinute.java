@@ -91,6 +91,11 @@ public final class OpenMinute {
     sumOf(model).addFirstToken(nanos);
   }
 
+  /** Counts a request that a model answers as the fallback of another name. */
+  public synchronized void addFallback(String asked, String model) {
+    sumOf(model).addFallbacks(asked, 1);
+  }
+
   private ModelSum sumOf(String model) {
     boolean fits = models.size() < ReportSum.MAX_ROWS || models.containsKey(model);
     return models.computeIfAbsent(fits ? model : ReportSum.OTHER_MODELS, name -> new ModelSum());

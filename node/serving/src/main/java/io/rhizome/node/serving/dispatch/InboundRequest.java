@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param timers the timers of the request's connection
  * @param trace the caller's trace context; null if there is none or tracing is off
  * @param trial receives the outcome if a rollout measures the request
+ * @param isOneOfSeveral true if its sender may ask other models too, and itself counts a failure
+ * @param maxWaitNanos see {@link io.rhizome.scheduler.DispatchConfig#maxWaitNanos}
  */
 public record InboundRequest(
     Content content,
@@ -34,8 +36,9 @@ public record InboundRequest(
     Timers timers,
     @Nullable TraceContext trace,
     TrialRequest trial,
-    RequestStats stats) {
-
+    RequestStats stats,
+    boolean isOneOfSeveral,
+    long maxWaitNanos) {
   /** What a request asks, in the protocol of its model. */
   public sealed interface Content {}
 
@@ -63,6 +66,18 @@ public record InboundRequest(
     }
   }
 
+  /** Creates a request that has only one model. */
+  public InboundRequest(
+      Content content,
+      Request request,
+      long deadlineNanos,
+      Timers timers,
+      @Nullable TraceContext trace,
+      TrialRequest trial,
+      RequestStats stats) {
+    this(content, request, deadlineNanos, timers, trace, trial, stats, false, Long.MAX_VALUE);
+  }
+
   /** Creates a request that no rollout measures, and that is in no tenant's accounts here. */
   public InboundRequest(
       Content content,
@@ -83,8 +98,22 @@ public record InboundRequest(
     return (ForEngine) content;
   }
 
+  /**
+   * Returns this request for one model of a name with a fallback. An engine's node learns the wait
+   * too.
+   */
+  public InboundRequest asOneOfSeveral(long waitNanos) {
+    InboundRequest marked =
+        new InboundRequest(
+            content, request, deadlineNanos, timers, trace, trial, stats, true, waitNanos);
+    return content instanceof ForEngine engine && waitNanos != Long.MAX_VALUE
+        ? marked.with(engine.message().withMaxWait(waitNanos))
+        : marked;
+  }
+
   InboundRequest with(Request routed, long limitedNanos) {
-    return new InboundRequest(content, routed, limitedNanos, timers, trace, trial, stats);
+    return new InboundRequest(
+        content, routed, limitedNanos, timers, trace, trial, stats, isOneOfSeveral, maxWaitNanos);
   }
 
   InboundRequest with(EngineRequest edited) {
@@ -92,7 +121,8 @@ public record InboundRequest(
   }
 
   private InboundRequest with(Content other) {
-    return new InboundRequest(other, request, deadlineNanos, timers, trace, trial, stats);
+    return new InboundRequest(
+        other, request, deadlineNanos, timers, trace, trial, stats, isOneOfSeveral, maxWaitNanos);
   }
 
   /** Encodes the frame on another thread, and then begins an attempt with the whole message. */

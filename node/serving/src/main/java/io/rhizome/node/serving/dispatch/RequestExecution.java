@@ -436,7 +436,9 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
     }
     driver.end();
     finish();
-    node.outcomes().addFailed(error.code());
+    if (!inbound.isOneOfSeveral()) {
+      node.outcomes().addFailed(error.code());
+    }
     withTraceId(
         () ->
             log.debug(

@@ -264,7 +264,9 @@ public final class Serving {
     ServingError refusal = admit(inbound, hold);
     if (refusal != null) {
       hold.close();
-      node.outcomes().addFailed(refusal.code());
+      if (!inbound.isOneOfSeveral()) {
+        node.outcomes().addFailed(refusal.code());
+      }
       return listener.refuse(overload.withJitter(inbound.request(), refusal));
     }
     activeRequests.incrementAndGet();
@@ -294,7 +296,7 @@ public final class Serving {
         node,
         inbound.with(request, deadlineNanos),
         () -> release(hold),
-        dispatch(request, deadlineNanos, limits),
+        dispatch(request, deadlineNanos, limits, inbound.maxWaitNanos()),
         listener);
   }
 
@@ -326,7 +328,13 @@ public final class Serving {
             .with(request, deadlineNanos),
         () -> release(hold),
         () -> waitingStreams.leave(request, streamBytes(inbound)),
-        next -> dispatch(next, deadlineNanos, limits),
+        // No other model can take over a stream that has begun.
+        next ->
+            dispatch(
+                next,
+                deadlineNanos,
+                limits,
+                inbound.stats().status() == 0 ? inbound.maxWaitNanos() : Long.MAX_VALUE),
         requester,
         continuation == null
             ? null
@@ -412,12 +420,13 @@ public final class Serving {
     return full == null ? null : new ServingError(ErrorCode.OVERLOADED, full);
   }
 
-  private Dispatch dispatch(Request request, long deadlineNanos, RouteLimits limits) {
+  private Dispatch dispatch(
+      Request request, long deadlineNanos, RouteLimits limits, long maxWaitNanos) {
     return new Dispatch(
         request,
         router(request),
         deadlineNanos,
-        DispatchConfig.DEFAULT.atMost(limits.maxAttempts()),
+        DispatchConfig.DEFAULT.atMost(limits.maxAttempts()).withMaxWait(maxWaitNanos),
         resilience,
         random.get());
   }
@@ -440,6 +449,26 @@ public final class Serving {
   private long applyLimits(long deadlineNanos, RouteLimits limits) {
     long nowNanos = clock.getAsLong();
     return nowNanos + Math.min(deadlineNanos - nowNanos, limits.timeoutNanos());
+  }
+
+  /** Returns whether a tenant may use a model under its own name. */
+  public boolean mayUse(String tenant, String model) {
+    try {
+      access.requireModel(tenant, List.of(model));
+      return true;
+    } catch (AccessException e) {
+      return false;
+    }
+  }
+
+  /** Returns the time that the routes give a request; {@link Long#MAX_VALUE} if they set none. */
+  public long timeoutNanos(Request request) {
+    return limits(request).timeoutNanos();
+  }
+
+  /** Returns whether the routes restrict two requests alike. */
+  public boolean haveSameRules(Request one, Request other) {
+    return routing.rules(one).equals(routing.rules(other)) && limits(one).equals(limits(other));
   }
 
   /** Returns whether the routes let a request that enters here run twice. */

@@ -120,6 +120,11 @@ public final class EnginePaths {
     return TEXT.contains(withoutQuery(request));
   }
 
+  /** Returns whether a request turns text into token ids or back, which differ for each model. */
+  public static boolean convertsTokens(EngineRequest request) {
+    return !generatesText(request) && withoutQuery(request).matches(".*(tokenize|encode|decode)");
+  }
+
   /** Returns whether a request needs a slot of the engine. */
   public static boolean runsModel(EngineRequest request) {
     return request.method().equals("POST")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.engine;
 
+import com.google.common.primitives.Longs;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.protocol.MalformedException;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,6 +30,9 @@ public record EngineRequest(String method, String path, Map<String, String> head
    * with a larger context if need be.
    */
   public static final String INSIST = "rhizome-insist";
+
+  /** The header with the milliseconds for which a request may wait for an engine's slot. */
+  public static final String MAX_WAIT = "rhizome-max-wait";
 
   /** The value of {@link #INSIST} once no engine has read the whole prompt. */
   private static final String FULLY = "fully";
@@ -98,6 +103,19 @@ public record EngineRequest(String method, String path, Map<String, String> head
    */
   public boolean insistsFully() {
     return FULLY.equals(headers.get(INSIST));
+  }
+
+  /** Returns a request that another model answers if no slot becomes free in that time. */
+  public EngineRequest withMaxWait(long nanos) {
+    Map<String, String> more = new HashMap<>(headers);
+    more.put(MAX_WAIT, Long.toString(TimeUnit.NANOSECONDS.toMillis(nanos)));
+    return new EngineRequest(method, path, more, body);
+  }
+
+  /** Returns the time of {@link #withMaxWait}; {@link Long#MAX_VALUE} if there is none. */
+  public long maxWaitNanos() {
+    Long millis = Longs.tryParse(headers.getOrDefault(MAX_WAIT, ""));
+    return millis == null ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   /** The path without its query. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AccountedResponse extends ForwardingListener {
   private final Ingress.Dependencies parts;
-  private final RequestStats stats;
+  private volatile RequestStats stats;
 
   /** Null once the request has ended. */
   private final AtomicReference<@Nullable Permit> permit = new AtomicReference<>(() -> {});
@@ -26,6 +26,11 @@ final class AccountedResponse extends ForwardingListener {
     super(client);
     this.parts = parts;
     this.stats = stats;
+  }
+
+  /** Replaces the statistics by those of the model that has the last word. */
+  void setStats(RequestStats chosen) {
+    stats = chosen;
   }
 
   /** Takes the duty to end the tenant's permit. */

@@ -3,13 +3,16 @@ package io.rhizome.node.serving.ingress;
 
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.executor.Prompts;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.serving.api.openai.PromptedTexts;
 import io.rhizome.node.serving.api.openai.TaskRequest;
 import io.rhizome.node.serving.api.openai.TaskRoute;
 import io.rhizome.node.serving.dispatch.InboundRequest;
 import io.rhizome.node.serving.dispatch.tensors.TensorMessage;
+import io.rhizome.node.serving.engine.EnginePaths;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.node.serving.response.StreamHandle;
@@ -29,6 +32,9 @@ final class EngineApiConverter implements Converter {
   /** Null if an engine answers. */
   private @Nullable TaskRoute route;
 
+  /** Null unless the request asks a GGUF file for embeddings. */
+  private @Nullable Prompts prompts;
+
   private ModelMetadataResponse metadata = ModelMetadataResponse.getDefaultInstance();
 
   EngineApiConverter(IngressRequest request, StreamBody body) {
@@ -44,7 +50,7 @@ final class EngineApiConverter implements Converter {
 
   @Override
   public void parse() throws MalformedException, RefusedException {
-    message = body.message();
+    message = request.readMessage(body);
     if (message.continues()
         && !parts.serving().mayContinue(request.request(message.body().length))) {
       throw new MalformedException("the answer is not continued: a Route turns it off");
@@ -61,6 +67,10 @@ final class EngineApiConverter implements Converter {
     if (request.takesTensors()) {
       route = TaskRoute.of(Objects.requireNonNull(message), request.target().model());
       request.steps.await(parts.served().metadata(request.target()), found -> metadata = found);
+    } else if (EnginePaths.embeds(Objects.requireNonNull(message))
+        && !parts.served().isOfEngine(request.target().model())) {
+      request.steps.await(
+          parts.served().parameters(request.target()), found -> prompts = Prompts.NONE.with(found));
     }
   }
 
@@ -71,9 +81,22 @@ final class EngineApiConverter implements Converter {
     if (route != null) {
       return sendAsTensors(route, asked);
     }
+    if (prompts != null) {
+      asked = withPrompt(asked, prompts);
+    }
     return body.usesTokens()
         ? request.sendToLanguageModel(asked, request.beginTrial(), request.response)
         : request.sendToServer(asked, request.response);
+  }
+
+  private EngineRequest withPrompt(EngineRequest asked, Prompts known)
+      throws MalformedException, RefusedException {
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().holdBeside(asked.body().length);
+    try {
+      return PromptedTexts.apply(asked, known, parts.maxBytes(), hold);
+    } finally {
+      hold.release();
+    }
   }
 
   private StreamHandle sendAsTensors(TaskRoute task, EngineRequest asked)

@@ -19,7 +19,9 @@ import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Priority;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ public final class Ingress {
   private final Dependencies parts;
   private final OpenInferenceRequests openInference;
   private final SampledResponses sampled = new SampledResponses();
+  private final Set<String> warming = ConcurrentHashMap.newKeySet();
   private volatile Map<String, ? extends ComposedModel> composed = Map.of();
 
   /**
@@ -140,7 +143,7 @@ public final class Ingress {
                 ? new TensorConverter(request, openInference, sampled, tensors, earlyParts)
                 : new EngineApiConverter(request, (StreamBody) body);
     return new IngressRequest(parts, sampled, sender, body, converter, listener)
-        .run(body instanceof TensorBody ? composed : Map.of());
+        .run(body instanceof TensorBody ? composed : Map.of(), warming);
   }
 
   /** Returns the name of the model that a name or an alias stands for. */
@@ -148,9 +151,21 @@ public final class Ingress {
     return parts.served().names().current(name, 0).model();
   }
 
-  /** Returns a model's metadata. An attached server is asked in the caller's name. */
+  /**
+   * Returns a model's metadata. An attached server is asked in the caller's name. While a name's
+   * model is away, its fallback describes it.
+   */
   public CompletableFuture<ModelMetadataResponse> metadata(
-      String name, String version, Caller caller) throws MalformedException {
+      String asked, String version, Caller caller) throws MalformedException {
+    String name =
+        parts.served().names().fallback(asked).models().stream()
+            .filter(model -> version.isEmpty() && !parts.served().isServed(asked))
+            .filter(
+                model ->
+                    parts.served().isServed(model)
+                        && parts.serving().mayUse(caller.tenant(), model))
+            .findFirst()
+            .orElse(asked);
     Target target = parts.served().names().current(name, 0);
     return parts.served().isOfOpenInferenceServer(target.model())
         ? openInference.describe(target, caller).thenApply(AttachedModel::metadata)

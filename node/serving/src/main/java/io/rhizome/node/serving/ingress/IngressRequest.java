@@ -6,6 +6,7 @@ import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.Timers;
+import io.rhizome.node.executor.example.VectorProbe;
 import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.models.names.ModelNames;
@@ -13,6 +14,7 @@ import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.names.TrialRequest;
 import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.access.Caller;
+import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.api.VersionSuffix;
 import io.rhizome.node.serving.api.continuation.KeptResponse;
@@ -35,6 +37,8 @@ import io.rhizome.scheduler.Request;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +55,7 @@ final class IngressRequest {
   final RequestStats stats;
 
   /** The way back to the sender. */
-  final AccountedResponse response;
+  final ResponseListener response;
 
   /** The handle of the sender, which exists before the request runs. */
   final DeferredCall call = new DeferredCall();
@@ -62,7 +66,13 @@ final class IngressRequest {
   private final Converter converter;
 
   /** The timers of the event loop on which the request arrived. */
-  private final Timers timers;
+  final Timers timers;
+
+  private final Function<IngressRequest, Converter> converters;
+  private final AccountedResponse accounts;
+
+  /** Null unless this is the request for one model of a name with a fallback. */
+  private final FallbackRun.@Nullable Choice choice;
 
   private Caller caller = new Caller("", "", null);
   private RequestHints hints = RequestHints.OF_JOBS;
@@ -85,26 +95,163 @@ final class IngressRequest {
     this.sender = sender;
     this.body = body;
     stats = new RequestStats(parts.runtime().nanos());
-    response = new AccountedResponse(parts, stats, client);
+    accounts = new AccountedResponse(parts, stats, client);
+    response = accounts;
+    choice = null;
+    this.converters = converters;
     timers = parts.threads().loops().timers();
     converter = converters.apply(this);
     steps = new RequestSteps(parts.threads(), converter::parsesMuch, this::onRefused);
   }
 
-  /** Starts the request. {@code pipelines} has the names that it may call like models. */
-  StreamHandle run(Map<String, ? extends ComposedModel> pipelines) {
+  /** Creates the request for one of the models that may answer {@code root}. */
+  private IngressRequest(IngressRequest root, FallbackRun.Choice choice) {
+    this.choice = choice;
+    parts = root.parts;
+    sampled = root.sampled;
+    sender = root.sender;
+    body = root.body;
+    converters = root.converters;
+    accounts = root.accounts;
+    timers = root.timers;
+    caller = root.caller;
+    hints = root.hints;
+    name = choice.isFirst() ? root.name : new IngressBody.Name(choice.model, 0);
+    target =
+        choice.isFirst()
+            ? root.target
+            : parts
+                .served()
+                .names()
+                .resolve(choice.model, 0, parts.runtime().random())
+                .orElseThrow();
+    stats = choice.stats;
+    stats.setModel(target.model());
+    response = choice;
+    converter = converters.apply(this);
+    steps = new RequestSteps(parts.threads(), converter::parsesMuch, this::onRefused);
+  }
+
+  /**
+   * Starts the request.
+   *
+   * @param pipelines the names that it may call like models
+   * @param warming see {@link FallbackRun}
+   */
+  StreamHandle run(Map<String, ? extends ComposedModel> pipelines, Set<String> warming) {
     steps.run(
         this::identify,
         this::readName,
         this::resolve,
         this::admit,
+        () -> chooseModels(pipelines, warming));
+    return call;
+  }
+
+  private void askModel(Map<String, ? extends ComposedModel> pipelines) {
+    steps.run(
         () -> findHolders(pipelines),
+        this::requireSameVectors,
         converter::describeModel,
         converter::parse,
         this::findProtocol,
         converter::prepare,
         () -> call.set(converter.send()));
-    return call;
+  }
+
+  /** A job can wait for its model, and a request that names a version wants that one. */
+  private void chooseModels(Map<String, ? extends ComposedModel> pipelines, Set<String> warming) {
+    FallbackSpec fallback = names().fallback(name.model());
+    boolean mayFallBack =
+        !fallback.models().isEmpty()
+            && (sender instanceof Sender.Client || sender instanceof Sender.Step)
+            && name.version() == 0
+            && serverVersion == 0
+            && !pipelines.containsKey(target.model());
+    List<String> allowed =
+        mayFallBack ? fallback.models().stream().filter(this::mayUse).toList() : List.of();
+    if (allowed.isEmpty()) {
+      askModel(pipelines);
+      return;
+    }
+    FallbackRun run =
+        new FallbackRun(this, body, new FallbackSpec(allowed, fallback.after()), warming);
+    run.start();
+    call.set(run);
+  }
+
+  /** The right to a name gives none to its fallback. */
+  private boolean mayUse(String model) {
+    return parts.serving().mayUse(caller.tenant(), model) && aliasOfFallback(model).isPresent();
+  }
+
+  /**
+   * Returns the second name under which routes judge a fallback. A pipeline's step has a third
+   * name, so it falls back only if the routes for one of them add nothing.
+   */
+  private Optional<String> aliasOfFallback(String model) {
+    String asked = choice == null ? name.model() : choice.asked();
+    String ofPipeline = sender instanceof Sender.Step step ? step.pipeline() : "";
+    if (ofPipeline.isEmpty() || addsNoRule(ofPipeline, model)) {
+      return Optional.of(asked);
+    }
+    return Optional.of(ofPipeline).filter(second -> addsNoRule(asked, model));
+  }
+
+  private boolean addsNoRule(String alias, String model) {
+    Request plain = hints.request(new Target(model, 0), 0, caller);
+    return parts.serving().haveSameRules(plain, plain.withAlias(alias));
+  }
+
+  /** Starts the request for one model of a {@link FallbackRun}. */
+  StreamHandle ask(FallbackRun.Choice next) {
+    IngressRequest request = new IngressRequest(this, next);
+    request.askModel(Map.of());
+    return request.call;
+  }
+
+  /** Makes the statistics of one model's request those of the whole request. */
+  void accountFor(RequestStats chosen) {
+    accounts.setStats(chosen);
+  }
+
+  /** Refuses a stored fallback that is an embedder, unless it gives the vectors of the name. */
+  private void requireSameVectors() {
+    if (isFallback() && !parts.served().isOfEngine(target.model())) {
+      steps.await(
+          parts
+              .served()
+              .manifestOf(target)
+              .thenCompose(
+                  model ->
+                      checkVectors(VectorProbe.embeds(model))
+                          .map(CompletableFuture::<Void>failedFuture)
+                          .orElse(CompletableFuture.completedFuture(null))),
+          none -> {});
+    }
+  }
+
+  private Optional<RefusedException> checkVectors(boolean embeds) {
+    return choice == null || choice.isFirst() || !embeds
+        ? Optional.empty()
+        : names()
+            .checkVectors(choice.first(), target, true)
+            .map(why -> new RefusedException(ErrorCode.UNAVAILABLE, why));
+  }
+
+  private boolean isFallback() {
+    return choice != null && !choice.isFirst();
+  }
+
+  /** Returns the request in an engine's API, as this request's model gets it. */
+  EngineRequest readMessage(StreamBody source) throws MalformedException, RefusedException {
+    EngineRequest message = choice == null ? source.message() : choice.message(source);
+    Optional<RefusedException> otherVectors =
+        checkVectors(isFallback() && EnginePaths.embeds(message));
+    if (otherVectors.isPresent()) {
+      throw otherVectors.get();
+    }
+    return message;
   }
 
   /** Checks the key against the current policy, and sheds work that no port has seen. */
@@ -134,6 +281,9 @@ final class IngressRequest {
 
   /** Returns the target as policy sees it: the name of a pipeline is an alias of its steps. */
   private Target governedTarget() {
+    if (choice != null && !choice.isFirst()) {
+      return target.orAlias(aliasOfFallback(target.model()).orElse(choice.asked()));
+    }
     return sender instanceof Sender.Step step ? target.orAlias(step.pipeline()) : target;
   }
 
@@ -185,7 +335,7 @@ final class IngressRequest {
       parts.access().requireTokens(caller.tenant());
     }
     if (!(sender instanceof Sender.JobItem) && calledAs().isEmpty()) {
-      response.keep(parts.access().admit(caller));
+      accounts.keep(parts.access().admit(caller));
     }
   }
 
@@ -269,6 +419,13 @@ final class IngressRequest {
     long deadlineNanos = body.timeoutNanos() == 0 ? Long.MAX_VALUE : deadlineNanos();
     InboundRequest inbound =
         handOver(forEngine(message), message.body().length, deadlineNanos, trial);
+    if (choice != null
+        && inbound.maxWaitNanos() != Long.MAX_VALUE
+        && body instanceof StreamBody stream
+        && stream.isStreamed()
+        && parts.serving().mayRepeat(inbound.request())) {
+      choice.expectHeadWithin(inbound.maxWaitNanos());
+    }
     return parts.serving().serve(inbound, sampled.aroundStream(listener, inbound));
   }
 
@@ -300,13 +457,30 @@ final class IngressRequest {
   /** Releases the body, whose content {@link Serving} counts from now on. */
   private InboundRequest handOver(
       InboundRequest.Content content, int bytes, long deadlineNanos, TrialRequest trial) {
-    body.release();
-    return new InboundRequest(
-        content, request(bytes), deadlineNanos, timers, trace(), trial, stats);
+    Request request = request(bytes);
+    if (choice == null) {
+      body.release();
+      return new InboundRequest(content, request, deadlineNanos, timers, trace(), trial, stats);
+    }
+    // All models share the time of a route, and each leaves half of the rest to the next.
+    long nowNanos = parts.runtime().nanos();
+    long routeNanos = parts.serving().timeoutNanos(request);
+    long limited =
+        routeNanos == Long.MAX_VALUE
+            ? deadlineNanos
+            : Math.min(deadlineNanos, stats.arrivedNanos() + routeNanos);
+    long maxWaitNanos =
+        choice.maxWaitNanos == Long.MAX_VALUE || limited == Long.MAX_VALUE
+            ? choice.maxWaitNanos
+            : Math.min(choice.maxWaitNanos, Math.max(0, limited - nowNanos) / 2);
+    return new InboundRequest(content, request, limited, timers, trace(), trial, stats)
+        .asOneOfSeveral(maxWaitNanos);
   }
 
   private void onRefused(Throwable failure) {
-    body.release();
+    if (choice == null) {
+      body.release();
+    }
     response.onFailed(ApiErrors.of(failure));
   }
 

@@ -16,6 +16,11 @@ public interface StreamBody extends IngressBody {
     return true;
   }
 
+  /** Returns whether the response begins with its first token. Called after {@link #message}. */
+  default boolean isStreamed() {
+    return false;
+  }
+
   /** Returns the request for the engine. Called once the request has passed all guards. */
   EngineRequest message() throws MalformedException, RefusedException;
 }

@@ -70,6 +70,13 @@ public final class RequestStats {
     this.arrivedNanos = arrivedNanos;
   }
 
+  /** Returns new statistics of the same request, for one of several models that may answer it. */
+  public RequestStats forAnotherModel() {
+    RequestStats next = new RequestStats(arrivedNanos);
+    next.setCaller(caller, priority);
+    return next;
+  }
+
   public void setCaller(Caller identified, Priority asked) {
     caller = identified;
     priority = asked;

@@ -65,6 +65,7 @@ import io.rhizome.node.serving.dispatch.Forwarder;
 import io.rhizome.node.serving.dispatch.PlainRouting;
 import io.rhizome.node.serving.dispatch.Serving;
 import io.rhizome.node.serving.dispatch.TraceContext;
+import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.dispatch.stats.TokenCounters;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.ingress.Ingress;
@@ -340,6 +341,10 @@ final class RestFixture implements AutoCloseable {
   /** The tokens that clients used. */
   TokenCounters tokens() {
     return serving.counters().tokens();
+  }
+
+  RequestCounters counters() {
+    return serving.counters();
   }
 
   /** The requests that ended without an answer. */

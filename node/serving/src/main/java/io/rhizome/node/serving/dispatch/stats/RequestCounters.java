@@ -10,6 +10,7 @@ import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +51,7 @@ public final class RequestCounters {
 
   private final ConcurrentMap<String, LongAdder> truncated = new ConcurrentHashMap<>();
 
+  private final ConcurrentMap<Fallback, LongAdder> fallbacks = new ConcurrentHashMap<>();
   private volatile @Nullable ObjDoubleConsumer<Request> startObserver;
 
   /** Identifies a model version by name and version counter. */
@@ -149,6 +151,26 @@ public final class RequestCounters {
   /** The texts that were cut, by model. The map is a copy; the counters are live. */
   public SortedMap<String, LongAdder> truncated() {
     return new TreeMap<>(truncated);
+  }
+
+  /**
+   * The answers of one model for another name.
+   *
+   * @param busy true if the name's own model was busy, and false if it was out of reach
+   */
+  public record Fallback(String asked, String model, boolean busy) {}
+
+  /** Counts a request that a fallback has begun to answer. */
+  public void addFallback(Fallback answer) {
+    boolean hasRoom = fallbacks.size() < MAX_MODELS || fallbacks.containsKey(answer);
+    Fallback key = hasRoom ? answer : new Fallback(OTHERS.model(), OTHERS.model(), answer.busy());
+    fallbacks.computeIfAbsent(key, any -> new LongAdder()).increment();
+    minute.addFallback(answer.asked(), answer.model());
+  }
+
+  /** The requests that a fallback answered. The map is a copy; the counters are live. */
+  public Map<Fallback, LongAdder> fallbacks() {
+    return Map.copyOf(fallbacks);
   }
 
   public void addRetry() {

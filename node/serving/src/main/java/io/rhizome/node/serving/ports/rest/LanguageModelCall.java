@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.ports.rest;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
@@ -39,6 +40,7 @@ import io.rhizome.node.serving.response.Response;
 import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -59,7 +61,8 @@ final class LanguageModelCall extends ForwardingListener {
       Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
 
   /** The headers by which an entry node instructs a holder. No client may set them. */
-  private static final Set<String> BETWEEN_NODES = Set.of(EngineRequest.INSIST, NameWeights.HEADER);
+  private static final Set<String> BETWEEN_NODES =
+      Set.of(EngineRequest.INSIST, EngineRequest.MAX_WAIT, NameWeights.HEADER);
 
   private final EngineEndpoint endpoint;
   private final InferEndpoint.Dependencies parts;
@@ -121,7 +124,7 @@ final class LanguageModelCall extends ForwardingListener {
             ctx.log().partial().channel(),
             call,
             (status, fields) -> head(parts, status, fields).build());
-    boolean ofTei = EngineEndpoint.path(ctx).equals(TeiRequest.EMBED);
+    boolean ofTei = TeiRequest.embedsAt(EngineEndpoint.path(ctx));
     ApiRoute route = ApiRoute.of(ofTei ? TeiRequest.EMBED : enginePath(ctx));
     ResponseRelay relay =
         new ResponseRelay(route, headers.contains(KeptResponse.WANTS_NOTE), writer);
@@ -137,7 +140,7 @@ final class LanguageModelCall extends ForwardingListener {
     if (TaskRoute.OTHER_RERANK_PATHS.contains(asked)) {
       return TaskRoute.RERANK.path();
     }
-    if (asked.equals(TeiRequest.EMBED)) {
+    if (TeiRequest.embedsAt(asked)) {
       return TaskRoute.EMBEDDINGS.path();
     }
     // llama.cpp has chats at both paths, other engines only at the longer one.
@@ -156,6 +159,13 @@ final class LanguageModelCall extends ForwardingListener {
     relay.setRoute(ApiRoute.of(TeiRequest.EMBED));
   }
 
+  /** Answers with a document of this node, in place of {@link #received}. */
+  void respond(JsonNode document) {
+    relay.onHead(HttpStatus.OK.code(), Map.of("content-type", "application/json; charset=utf-8"));
+    relay.onChunk(document.toString().getBytes(StandardCharsets.UTF_8));
+    relay.onCompleted();
+  }
+
   /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     portTimer.onBodyReceived();
@@ -171,9 +181,7 @@ final class LanguageModelCall extends ForwardingListener {
     ctx.clearRequestTimeout();
     TeiCall translated = tei;
     ResponseListener listener =
-        translated == null
-            ? this
-            : new TeiTranslation(translated.request().newAnswer(translated.activation()), this);
+        translated == null ? this : new TeiTranslation(translated.request().newAnswer(), this);
     Sender sender = parts.sender(RestGuard.credentials(ctx), headers);
     call.set(parts.ingress().serve(sender, new LanguageBody(body), listener));
   }
@@ -184,6 +192,7 @@ final class LanguageModelCall extends ForwardingListener {
     private final Map<String, String> passed = passed(headers);
     private @Nullable RequestBody fields;
     private byte[] bytes;
+    private volatile boolean streamed;
 
     LanguageBody(BodyReader.Body body) {
       this.body = body;
@@ -193,6 +202,11 @@ final class LanguageModelCall extends ForwardingListener {
     @Override
     public boolean isLarge() {
       return body.isLarge();
+    }
+
+    @Override
+    public boolean isStreamed() {
+      return streamed;
     }
 
     @Override
@@ -236,7 +250,7 @@ final class LanguageModelCall extends ForwardingListener {
     public EngineRequest message() throws RefusedException, MalformedException {
       KeptResponse.checkHeader(passed.get(KeptResponse.HEADER));
       ApiRoute route = ApiRoute.of(path);
-      boolean streamed = fields != null && fields.isStreamed(route.streamedByDefault());
+      streamed = fields != null && fields.isStreamed(route.streamedByDefault());
 
       if (streamed
           && route.offersUsage()
