@@ -30,6 +30,7 @@ final class MetricsPage {
   private static final Map<String, String> LABELS =
       Map.ofEntries(
           Map.entry("rhizome_drift_score", "`model`; `of`: input, output; `site`; `version`"),
+          Map.entry("rhizome_fallbacks_total", "`asked`; `model`; `reason`: away, busy"),
           Map.entry("rhizome_first_token_seconds", "`model`; `node`; `tenant`"),
           Map.entry("rhizome_link_background_bytes_total", "`kind`; `site`; `to`"),
           Map.entry("rhizome_link_bytes_total", "`direction`: in, out; `site`; `to`"),
