@@ -4,6 +4,7 @@ package io.rhizome.node.executor.image;
 import java.awt.Point;
 import java.awt.image.DataBufferByte;
 import java.awt.image.Raster;
+import java.awt.image.SampleModel;
 import java.awt.image.WritableRaster;
 
 /** Resizes a JPEG while it is decoded, so that only a few of its rows are ever in memory. */
@@ -69,6 +70,7 @@ public final class StreamedJpeg {
   private static final class ForwardingRaster extends WritableRaster {
     private final RowSink sink;
     private final byte[] row;
+    private final SampleModel rowLayout;
     private int rows;
 
     ForwardingRaster(EncodedImage image, RowSink sink) {
@@ -77,6 +79,7 @@ public final class StreamedJpeg {
           new DataBufferByte(1),
           new Point());
       this.sink = sink;
+      rowLayout = RasterPixels.jpegLayout(image.width(), 1, image.pixelBytes());
       row = new byte[image.width() * image.pixelBytes()];
     }
 
@@ -85,8 +88,15 @@ public final class StreamedJpeg {
       if (y != rows++) {
         throw new IllegalStateException("row %d is out of order".formatted(y));
       }
-      source.getDataElements(0, 0, width, 1, row);
-      sink.accept(row);
+      // Copying the decoder's row sample by sample takes half as long as decoding it.
+      if (source.getSampleModel().equals(rowLayout)
+          && source.getDataBuffer() instanceof DataBufferByte own
+          && own.getData().length == row.length) {
+        sink.accept(own.getData());
+      } else {
+        source.getDataElements(0, 0, width, 1, row);
+        sink.accept(row);
+      }
     }
   }
 }
