@@ -101,6 +101,11 @@ public interface Executor extends AutoCloseable {
     return Optional.empty();
   }
 
+  /** Returns the runtime that computes an ONNX model now; empty for others, or if not loaded. */
+  default Optional<ModelRuntime> runtime(Digest id) {
+    return Optional.empty();
+  }
+
   /**
    * Returns the request's batching constraints, or empty if it must run alone. Does not validate
    * the request.

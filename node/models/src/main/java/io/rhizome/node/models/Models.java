@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.ModelRuntime;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.keys.NodeRights;
@@ -756,6 +757,11 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public CompletableFuture<Boolean> moveToGpus() {
     return operations.submit("move to a GPU", loader::moveToGpus);
+  }
+
+  /** Returns the runtime that computes a loaded ONNX model. */
+  public Optional<ModelRuntime> runtime(SignedManifest manifest) {
+    return ports.executor().runtime(manifest.id());
   }
 
   @Override

@@ -80,6 +80,10 @@ public final class ModelShowCommand implements Callable<Integer> {
     if (!shown.getDevice().isEmpty()) {
       out.println("device    " + shown.getDevice());
     }
+    if (!shown.getRuntime().isEmpty()) {
+      String reason = shown.getRuntimeReason().isEmpty() ? "" : ": " + shown.getRuntimeReason();
+      out.println("runtime   " + shown.getRuntime() + " in " + shown.getPrecision() + reason);
+    }
     if (!shown.getBatching().isEmpty()) {
       out.println("batching  " + shown.getBatching());
     }

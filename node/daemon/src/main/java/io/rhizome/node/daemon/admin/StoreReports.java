@@ -41,6 +41,14 @@ final class StoreReports {
                     .orElse(Residency.State.STORED)
                     .name());
     models.device(manifest).ifPresent(device -> shown.setDevice(device.toString()));
+    models
+        .runtime(manifest)
+        .ifPresent(
+            runtime ->
+                shown
+                    .setRuntime(runtime.name())
+                    .setPrecision(runtime.precision())
+                    .setRuntimeReason(runtime.reason()));
     if (TaskType.mayCutTexts(manifest.manifest())) {
       try {
         shown.setTokenLimit(

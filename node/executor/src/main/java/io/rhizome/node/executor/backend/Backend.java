@@ -12,7 +12,8 @@ import java.util.Optional;
 /**
  * Runs models in this process, with one blocking call per request, or in a {@link ModelServer}.
  *
- * <p>{@link #close} is called once. All other methods are called from a single thread.
+ * <p>{@link #close} is called once. All other methods are called from a single thread, except that
+ * a backend with a {@link #secondRuntime} may also get a {@link #load} from a worker.
  */
 public interface Backend extends AutoCloseable {
   /** Returns the backend's name, which manifests and {@code model push} call its {@code engine}. */

@@ -8,6 +8,7 @@ import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.Headroom;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.ModelRuntime;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.OnDemandPool;
 import io.rhizome.node.executor.Tensor;
@@ -17,6 +18,7 @@ import io.rhizome.node.executor.backend.Backend.GpuUse;
 import io.rhizome.node.executor.backend.LlamaSupervisor;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.backend.OnnxBackend;
+import io.rhizome.node.executor.backend.SecondRuntime;
 import io.rhizome.node.executor.backend.TorchBackend;
 import io.rhizome.node.executor.cores.Workers;
 import io.rhizome.node.executor.devices.Device;
@@ -88,6 +90,7 @@ public final class LocalExecutor implements Executor {
   private final DeviceMemory memory;
   private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
+  private final @Nullable RuntimeTrials runtimeTrials;
   private final Set<Task> submitted = ConcurrentHashMap.newKeySet();
   private final AtomicLong copiedBytes = new AtomicLong();
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -146,6 +149,14 @@ public final class LocalExecutor implements Executor {
     this.workers = new Workers(config.workers(), clocks.elapsed(), starter);
     this.working = new WorkingMemory(workers::setBlocked);
     this.backends = List.copyOf(backends);
+    this.runtimeTrials =
+        config.runtimeTrials() == null
+            ? null
+            : new RuntimeTrials(
+                new RuntimeVerdicts(config.runtimeTrials(), System::currentTimeMillis),
+                memory,
+                clocks.elapsed(),
+                starter);
     this.loader =
         new OnDemandPool(
             1,
@@ -189,7 +200,7 @@ public final class LocalExecutor implements Executor {
   /** Returns the free memory of the emptiest real GPU that some backend can use; 0 without one. */
   public long freeGpuBytes() {
     return gpus.latest().stream()
-        .filter(gpu -> gpu.kind() != Gpu.Kind.SOFTWARE)
+        .filter(Gpu::isAutomatic)
         .filter(gpu -> backends.stream().anyMatch(backend -> backend.gpuObstacle(gpu).isEmpty()))
         .mapToLong(Gpu::freeBytes)
         .max()
@@ -223,6 +234,10 @@ public final class LocalExecutor implements Executor {
           "engine '{}' failed while loading model '{}'", manifest.engine(), manifest.name(), e);
       String message = "engine '" + manifest.engine() + "' failed while loading: " + e;
       discard(id, slot, new InferenceException(Code.UNLOADABLE, message, e));
+    } finally {
+      if (runtimeTrials != null) {
+        runtimeTrials.resume();
+      }
     }
   }
 
@@ -234,6 +249,11 @@ public final class LocalExecutor implements Executor {
     }
     Backend backend = backend(manifest.engine());
     backend.start();
+    if (runtimeTrials != null
+        && runtimeTrials.heldBytes() > 0
+        && memory.free(Device.CPU) < trials.neededMemory(id, manifest, device)) {
+      runtimeTrials.giveWay();
+    }
     memory.requireFor(manifest, device);
     long before = memory.usedBytes(device);
     DeclaredSteps steps = DeclaredSteps.of(manifest, directory, imageMemory);
@@ -244,6 +264,10 @@ public final class LocalExecutor implements Executor {
       if (device.isGpu() && !(model instanceof ModelServer)) {
         String place = "model '%s' on %s: ".formatted(manifest.name(), device);
         model = new WatchedGpuModel(model, error -> gpuLoss.complete(place + error));
+      }
+      Optional<SecondRuntime> second = secondRuntime(backend, manifest, device);
+      if (second.isPresent()) {
+        model = new SwitchableModel(model, () -> loadAgain(backend, manifest, directory));
       }
       boolean inline = backend.runsInline() && steps.isEmpty();
       ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device, working);
@@ -259,6 +283,9 @@ public final class LocalExecutor implements Executor {
           trials.add(id, manifest, device, taken, resident.batching());
         }
       }
+      if (runtimeTrials != null && model instanceof SwitchableModel switchable) {
+        runtimeTrials.add(id, resident, switchable, second.orElseThrow(), directory, unwanted);
+      }
       good = true;
       return resident;
     } finally {
@@ -269,6 +296,23 @@ public final class LocalExecutor implements Executor {
         }
       }
     }
+  }
+
+  /** Returns the runtime that a model may move to. */
+  private Optional<SecondRuntime> secondRuntime(Backend backend, Manifest manifest, Device device) {
+    return runtimeTrials == null
+            || device.isGpu()
+            || FreeMemory.fileBytes(manifest) < RuntimeTrials.MIN_MODEL_BYTES
+        ? Optional.empty()
+        : backend.secondRuntime();
+  }
+
+  /** Loads the reference of a model that has moved to a second runtime. Runs on a worker. */
+  private LoadedModel loadAgain(Backend backend, Manifest manifest, Path directory)
+      throws InferenceException {
+    memory.requireFor(manifest, Device.CPU);
+    VerifiedFiles.require(manifest, directory);
+    return loadAnnounced(backend, manifest, directory, Device.CPU);
   }
 
   /** Keeps requests from taking the memory that the load is about to take. */
@@ -363,12 +407,21 @@ public final class LocalExecutor implements Executor {
 
   @Override
   public long freeMemory(Device device) {
-    return memory.free(device);
+    long free = memory.free(device);
+    return free > Long.MAX_VALUE / 2 ? free : free + heldByTrial(device);
   }
 
   @Override
   public long lackingMemory(Manifest manifest, Device device) {
-    return memory.lacking(manifest, device);
+    long lacking = memory.lacking(manifest, device);
+    return lacking > 0 ? lacking - heldByTrial(device) : lacking;
+  }
+
+  /** A trial gives way to a load, so that no model is evicted for it. */
+  private long heldByTrial(Device device) {
+    return runtimeTrials != null && device.usesMainMemory(gpus.latest())
+        ? runtimeTrials.heldBytes()
+        : 0;
   }
 
   @Override
@@ -409,6 +462,16 @@ public final class LocalExecutor implements Executor {
     return Optional.ofNullable(slots.get(id))
         .map(slot -> slot.resident)
         .map(ResidentModel::batching);
+  }
+
+  /** Returns whether a trial of a second runtime runs or waits, so that other work can yield. */
+  public boolean hasRuntimeTrial() {
+    return runtimeTrials != null && runtimeTrials.isBusy();
+  }
+
+  @Override
+  public Optional<ModelRuntime> runtime(Digest id) {
+    return Optional.ofNullable(resident(id)).flatMap(resident -> resident.model().runtime());
   }
 
   @Override
@@ -538,6 +601,9 @@ public final class LocalExecutor implements Executor {
   public void close() {
     closed = true;
     gpus.close();
+    if (runtimeTrials != null) {
+      runtimeTrials.close();
+    }
     submitted.forEach(task -> task.drop(Code.CLOSED, "the executor closed before the request ran"));
     try {
       workers.awaitIdle();

@@ -99,8 +99,11 @@ final class RuntimeTrial {
         try {
           return tryWith(settings, earlier);
         } catch (RejectedException e) {
-          outcome = e.outcome == Outcome.SLOWER ? e.outcome : outcome;
+          outcome = e.outcome;
           reasons.add("in %s %s".formatted(precisionOf(outcomeOf(settings)), e.getMessage()));
+          if (e.outcome == Outcome.SLOWER) {
+            break; // The later settings are slower still.
+          }
         }
       }
     }

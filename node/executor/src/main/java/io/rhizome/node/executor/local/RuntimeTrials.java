@@ -111,6 +111,10 @@ final class RuntimeTrials implements AutoCloseable {
     }
   }
 
+  boolean isBusy() {
+    return running != null || !thread.getQueue().isEmpty();
+  }
+
   /** Returns the memory that the running trial has taken, and would give up for a load. */
   long heldBytes() {
     Attempt attempt = running;

@@ -48,6 +48,9 @@ final class CpuModel implements SecondRuntime.Candidate {
 
   private volatile @Nullable CompiledModel forLoneCall;
 
+  /** A failed call may leave some operators with its shapes, so no later result is trusted. */
+  private volatile boolean hasFailed;
+
   /** Takes ownership of the graph, even if it fails. */
   CpuModel(
       long core,
@@ -134,17 +137,39 @@ final class CpuModel implements SecondRuntime.Candidate {
       CompiledModel model, boolean onCaller, List<Tensor> inputs, StopSignal stop)
       throws InferenceException {
     if (!settings.singleRows() || BatchRows.count(inputs) == 1) {
-      return model.run(inputs, stop, onCaller);
+      return call(model, onCaller, inputs, stop);
     }
     List<List<Tensor>> rows = BatchRows.parts(inputs, 1);
     JoinedOutputs joined = new JoinedOutputs(rows.size(), RequestLimits.MAX_OUTPUT_BYTES);
     for (int i = 0; i < rows.size(); i++) {
-      joined.add(i, 1, model.run(rows.get(i), stop, onCaller));
+      joined.add(i, 1, call(model, onCaller, rows.get(i), stop));
     }
     if (!joined.isJoinable()) {
       throw new InferenceException(Code.MODEL_FAILED, "the outputs of single rows differ in shape");
     }
     return joined.join();
+  }
+
+  private List<Tensor> call(
+      CompiledModel model, boolean onCaller, List<Tensor> inputs, StopSignal stop)
+      throws InferenceException {
+    requireNoFailure();
+    try {
+      List<Tensor> outputs = model.run(inputs, stop, onCaller);
+      requireNoFailure();
+      return outputs;
+    } catch (InferenceException e) {
+      if (e.code() == Code.MODEL_FAILED) {
+        hasFailed = true;
+      }
+      throw e;
+    }
+  }
+
+  private void requireNoFailure() throws InferenceException {
+    if (hasFailed) {
+      throw new InferenceException(Code.MODEL_FAILED, "an earlier call failed");
+    }
   }
 
   /**

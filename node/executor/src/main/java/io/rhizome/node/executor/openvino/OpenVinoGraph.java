@@ -82,10 +82,14 @@ final class OpenVinoGraph {
   private final Path scratch;
   private final boolean bfloat16;
 
-  /** The encoded fields of the model without its graph, and of the graph without its inputs. */
+  /** The model's fields before and after its graph. OpenVINO knows a file by their order. */
   private final List<ByteBuffer> header = new ArrayList<>();
 
+  private final List<ByteBuffer> trailer = new ArrayList<>();
+
+  /** The fields of the graph, without its inputs and outputs. */
   private final List<ByteBuffer> body = new ArrayList<>();
+
   private long keptBytes;
 
   /** The original's initializers. They are views of its file, and valid only during the copy. */
@@ -129,6 +133,7 @@ final class OpenVinoGraph {
     manifest.outputs().forEach(output -> graph.addAll(GraphPieces.output(output)));
     List<ByteBuffer> pieces = new ArrayList<>(header);
     pieces.addAll(OnnxRewrite.message(MODEL_GRAPH, graph));
+    pieces.addAll(trailer);
     ByteBuffer all = ByteBuffer.allocate(pieces.stream().mapToInt(ByteBuffer::remaining).sum());
     pieces.forEach(piece -> all.put(piece.duplicate()));
     Path file = scratch.resolve("graph.onnx");
@@ -158,7 +163,8 @@ final class OpenVinoGraph {
   private void copyModel(ByteBuffer model, WeightsFile weights) throws IOException {
     fields(model).stream()
         .filter(field -> field.number() != MODEL_GRAPH)
-        .forEach(field -> header.add(keep(field.whole())));
+        .forEach(
+            field -> (field.number() < MODEL_GRAPH ? header : trailer).add(keep(field.whole())));
     List<Field> graph = fields(child(model, MODEL_GRAPH));
     for (Field field : graph) {
       if (field.number() == GRAPH_INITIALIZER) {

@@ -38,6 +38,16 @@ class DeviceChoiceTest {
   }
 
   @Test
+  void takesADeviceOfOpenVinoOnlyIfItIsNamed() {
+    Gpu npu =
+        new Gpu("NPU", "", 64 * GIB, 0, -1, Gpu.Kind.INTEGRATED, Gpu.Access.ofOpenVino("NPU"));
+    List<Candidate> all = List.of(new Candidate(0, npu, "", 0));
+
+    assertThat(auto(all, GIB, false)).isEqualTo("cpu NONE");
+    assertThat(DeviceChoice.parse("gpu:0").place(all, GIB, false).device()).hasToString("gpu:0");
+  }
+
+  @Test
   void evictsOnlyIfNoCardHasFreeRoom() {
     List<Candidate> cards = List.of(card(0, 7, 7), card(1, 4, 0));
 

@@ -26,6 +26,16 @@ class GpuMergeTest {
     return new Gpu(device, name, gib * GIB, 0, -1, kind, new Access(false, false, device));
   }
 
+  @Test
+  void aDeviceOfOpenVinoHasAnEntryOfItsOwn() {
+    Gpu iris =
+        new Gpu(
+            "GPU", "Intel Iris with OpenVINO", 0, 0, -1, Kind.INTEGRATED, Access.ofOpenVino("GPU"));
+
+    assertThat(GpuMerge.merge(List.of(), List.of(iris, webGpu(Vendor.INTEL)), false))
+        .containsExactly(webGpu(Vendor.INTEL), iris);
+  }
+
   private static Gpu webGpu(Vendor vendor) {
     return new Gpu("", vendor.genericName(), 0, 0, -1, Kind.INTEGRATED, Access.WEBGPU);
   }

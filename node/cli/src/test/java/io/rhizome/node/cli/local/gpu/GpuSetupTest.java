@@ -98,6 +98,18 @@ class GpuSetupTest {
     assertThat(plan.notes().toString()).contains(note);
   }
 
+  @Test
+  void plansOpenVinoInPlaceOfWebGpuForIntel() throws IOException {
+    SetupPlan any =
+        SetupPlan.of(
+            Download.pinned(), "linux-x86_64", false, CudaSupport.UNKNOWN, GpuTrial.FORMATS);
+
+    assertThat(any.withOpenVino(Download.pinned(), "linux-x86_64").libraries())
+        .containsExactly(GpuLibrary.OPENVINO, GpuLibrary.LLAMA);
+    assertThatThrownBy(() -> any.withOpenVino(Download.pinned(), "macos-aarch64"))
+        .hasMessageContaining("needs the platform linux-x86_64");
+  }
+
   /** A provider or a binding of another version would crash the node. */
   @Test
   void pinsTheVersionsOfTheBundledRuntimes() throws IOException {
