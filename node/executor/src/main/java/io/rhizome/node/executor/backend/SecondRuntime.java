@@ -35,7 +35,7 @@ public interface SecondRuntime {
    */
   record Settings(boolean bfloat16, boolean singleRows) {}
 
-  /** A model that computes each call on one core until it is completed. */
+  /** A model that computes each call on the calling thread until it is completed. */
   interface Candidate extends LoadedModel {
     /** Prepares the model for calls on all cores. Blocks. */
     void complete() throws InferenceException;

@@ -155,7 +155,7 @@ public final class LocalExecutor implements Executor {
             : new RuntimeTrials(
                 new RuntimeVerdicts(config.runtimeTrials(), System::currentTimeMillis),
                 memory,
-                clocks.elapsed(),
+                clocks.threadCpu(),
                 starter);
     this.loader =
         new OnDemandPool(

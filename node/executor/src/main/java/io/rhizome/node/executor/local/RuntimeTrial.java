@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Times a second runtime beside the reference of a model that serves, and compares their answers.
- * Both compute on one core, in turn, so other work delays them alike. The best of several runs
- * counts. Blocks. Not thread-safe.
+ * Both compute on the calling thread, in turn. Only its processor time counts, because a model is
+ * often tried on a busy machine. Blocks. Not thread-safe.
  */
 final class RuntimeTrial {
   /** The second runtime may take at most this share of the reference's time. */
@@ -68,6 +68,7 @@ final class RuntimeTrial {
    *
    * @param files the directory of the model's files
    * @param scratch a directory that the trial may create and delete
+   * @param clock the processor time of the calling thread
    */
   RuntimeTrial(
       ResidentModel resident,

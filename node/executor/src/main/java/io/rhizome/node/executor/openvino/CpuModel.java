@@ -118,7 +118,8 @@ final class CpuModel implements SecondRuntime.Candidate {
     if (lone == null
         || CallThreads.forCaller() < Math.max(2, threadsPerCall / 2)
         || !allCores.tryAcquire()) {
-      return runRows(forCrowd, false, inputs, stop);
+      boolean isOnTrial = graph != 0;
+      return runRows(forCrowd, isOnTrial, inputs, stop);
     }
     try {
       return runRows(lone, true, inputs, stop);

@@ -154,6 +154,7 @@ class RuntimeTrialsTest {
           secondCalls.incrementAndGet();
           lastLength = inputs.get(0).shape().get(1);
           clocks.compute(secondNanos);
+          clocks.pass(1_000); // Other programs have the core.
           return embed(inputs, settings.bfloat16() ? errorOf16Bits : 0);
         }
 
