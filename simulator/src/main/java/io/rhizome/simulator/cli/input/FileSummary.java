@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Tells the user what was taken from one file, what was left out, and what was assumed. */
@@ -16,7 +17,11 @@ public final class FileSummary {
   /** A matrix may have thousands of columns. */
   private static final int MAX_LISTED = 12;
 
+  /** More names than a scenario may have sites and models. */
+  private static final int MAX_NAMES = 5_000;
+
   private final String file;
+  private final Map<String, Long> firstLines = new LinkedHashMap<>();
   private final Map<String, Long> cuts = new LinkedHashMap<>();
   private final List<String> facts = new ArrayList<>();
   private String columns = "";
@@ -54,6 +59,18 @@ public final class FileSummary {
     if (count > 0) {
       cuts.merge(why, count, Long::sum);
     }
+  }
+
+  /** Notes that a line names a site or a model. */
+  void noteName(String name, long line) {
+    if (firstLines.size() < MAX_NAMES) {
+      firstLines.putIfAbsent(name, line);
+    }
+  }
+
+  /** Returns the file and the first line that has a name. */
+  Optional<String> firstUse(String name) {
+    return Optional.ofNullable(firstLines.get(name)).map(line -> file + ":" + line);
   }
 
   void addFact(String fact) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.input;
 
+import io.rhizome.simulator.data.LatencyMatrix;
 import io.rhizome.simulator.graph.Graph;
 import io.rhizome.simulator.graph.Link;
 import io.rhizome.simulator.graph.Movement;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
 import io.rhizome.text.table.ColumnName;
 import io.rhizome.text.table.CsvRecords;
@@ -23,11 +25,11 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a graph from a table of links, of contacts or of positions. */
 final class GraphFile {
-  private static final List<String> ONE = List.of("source", "from", "src", "node1");
-  private static final List<String> OTHER = List.of("target", "to", "dst", "node2");
+
   private static final List<String> SITE = List.of("site", "node", "id");
 
   /** No scenario is longer, so a trace that starts later has the times of a calendar. */
@@ -46,48 +48,79 @@ final class GraphFile {
   private final TableCells cells;
   private final List<String> facts = new ArrayList<>();
 
+  /** The first spelling of each name, by its key. */
+  private final Map<String, String> spellings = new LinkedHashMap<>();
+
   /** True if the file has no header, and no separator but spaces. */
   private boolean spaced;
+
+  /** The rows of an edge list without a known header; else null. */
+  private @Nullable Unsure unsure;
+
+  private record Unsure(SavedRows rows, List<Row> first) {}
 
   /** The time in the file that becomes time 0. */
   private long originNanos;
 
   private int positions;
 
-  /** A header has one of {@code keys}. A file without a header has the columns {@code bare}. */
-  private GraphFile(Path file, List<String> keys, List<String> bare, Consumer<String> warn)
-      throws IOException {
+  /** A file without a header has the columns {@code bare}. */
+  private GraphFile(Path file, List<String> bare, Consumer<String> warn) throws IOException {
     this.file = file;
     SavedText text = InputFiles.open(file);
     SavedRows rows = SavedRows.of(text);
     char separator = rows.separator();
-    if (separator == '\t'
-        && firstRows(rows).stream().noneMatch(row -> hasNameWithSpaces(row, bare.size()))) {
+    List<Row> lines = firstRows(rows);
+    Row header = findHeader(rows, lines, bare);
+    if (header == null
+        && separator == '\t'
+        && lines.stream().noneMatch(row -> hasNameWithSpaces(row.cells(), bare.size()))) {
       // Published edge lists mix tabs and spaces.
       rows = new SavedRows(text, CsvRecords.SPACES, false);
+      lines = firstRows(rows);
+      header = findHeader(rows, lines, bare);
     }
-    List<List<String>> lines = firstRows(rows);
-    if (!lines.isEmpty() && hasHeader(lines, keys)) {
-      cells = TableCells.of(SavedTable.withAnyOf(text, keys));
-    } else {
-      cells = TableCells.withoutHeader(rows, bare, Integer.MAX_VALUE);
-      spaced = separator == CsvRecords.SPACES;
-      facts.add("no header");
-      if (lines.stream().anyMatch(words -> words.size() > bare.size())) {
-        warn.accept(
-            "warning: %s: only the first %d cells of a line are read; for more cells or for names with spaces, save it as CSV with a header"
-                .formatted(file, bare.size()));
-      }
+    if (header != null) {
+      cells = TableCells.below(rows, header);
+      return;
+    }
+    cells = TableCells.withoutHeader(rows, bare, Integer.MAX_VALUE);
+    spaced = separator == CsvRecords.SPACES;
+    facts.add("no header");
+    if (bare.size() == 2 && !lines.isEmpty()) {
+      unsure = new Unsure(rows, lines);
+    }
+    if (lines.stream()
+        .anyMatch(
+            row -> row.cells().stream().skip(bare.size()).anyMatch(cell -> !cell.isEmpty()))) {
+      warn.accept(
+          "warning: %s: only the first %d cells of a line are read; for more cells or for names with spaces, save it as CSV with a header"
+              .formatted(file, bare.size()));
     }
   }
 
-  private static List<List<String>> firstRows(SavedRows rows) throws IOException {
-    List<List<String>> first = new ArrayList<>();
+  private static @Nullable Row findHeader(SavedRows rows, List<Row> lines, List<String> bare)
+      throws IOException {
+    if (lines.isEmpty()) {
+      return null;
+    }
+    if (bare.contains("source")) {
+      return GraphHeader.find(rows, lines);
+    }
+    return lines.stream()
+        .limit(SavedTable.MAX_ROWS_TO_HEADER)
+        .filter(row -> GraphHeader.hasKey(row, SITE) && GraphHeader.hasKey(row, List.of("x")))
+        .findFirst()
+        .orElse(GraphHeader.hasKey(lines.get(0), SITE) ? lines.get(0) : null);
+  }
+
+  private static List<Row> firstRows(SavedRows rows) throws IOException {
+    List<Row> first = new ArrayList<>();
     try (SavedTable.Cursor cursor = rows.open()) {
       for (Row row = cursor.next();
           row != null && first.size() < SAMPLED_ROWS;
           row = cursor.next()) {
-        first.add(row.cells());
+        first.add(row);
       }
     }
     return first;
@@ -106,64 +139,39 @@ final class GraphFile {
         && (columns > 2 || !(SavedNumbers.isNumber(words[2]) || words[2].startsWith("{")));
   }
 
-  private static boolean hasKey(List<String> cells, List<String> keys) {
-    return cells.stream().anyMatch(cell -> keys.contains(ColumnName.of(cell).key()));
-  }
-
-  /** A first line such as "node1,node2" is a link if later lines name one of these sites. */
-  private static boolean hasHeader(List<List<String>> lines, List<String> keys) {
-    // Below a title, only two known names tell a header from a link.
-    List<String> first =
-        lines.stream()
-            .limit(SavedTable.MAX_ROWS_TO_HEADER)
-            .filter(
-                row -> hasKey(row, keys) && hasKey(row, keys.equals(ONE) ? OTHER : List.of("x")))
-            .findFirst()
-            .orElse(lines.get(0));
-    List<String> ends = first.subList(0, Math.min(2, first.size()));
-    boolean isLink =
-        ends.stream().anyMatch(word -> ColumnName.of(word).key().equals("node1"))
-            && first.stream().noneMatch(LinkFields::isKnown)
-            && lines.stream()
-                .filter(row -> !row.equals(first))
-                .flatMap(List::stream)
-                .anyMatch(ends::contains);
-    return !isLink
-        && (hasKey(first, keys)
-            || (hasKey(first, OTHER) && first.stream().anyMatch(LinkFields::isKnown)));
-  }
-
   /** Reads links that always exist, from an edge list or GraphML. */
   static Loaded<Graph> links(Path file, Consumer<String> warn) throws IOException {
     if (InputFiles.open(file).head().contains("<graphml")) {
       return GraphMlFile.read(file);
     }
-    GraphFile table = new GraphFile(file, ONE, List.of("source", "target"), warn);
+    GraphFile table = new GraphFile(file, List.of("source", "target"), warn);
     if (table.cells.column("start") >= 0) {
       warn.accept(
           "warning: %s: its times are ignored, so all links always exist; to use them, give the file as `contacts`"
               .formatted(file));
     }
-    return table.readLinks(-1, -1);
+    Loaded<Graph> links = table.readLinks(-1, -1, warn);
+    if (table.unsure != null) {
+      GraphHeader.requireLink(table.unsure.rows(), table.unsure.first());
+    }
+    return links;
   }
 
   /** Reads links that each have a start and an end. */
   static Loaded<Graph> contacts(Path file, Consumer<String> warn) throws IOException {
-    GraphFile table =
-        new GraphFile(file, ONE, List.of("source", "target", "start_s", "end_s"), warn);
-    return table.readLinks(table.column(List.of("start")), table.column(List.of("end")));
+    GraphFile table = new GraphFile(file, List.of("source", "target", "start_s", "end_s"), warn);
+    return table.readLinks(table.column(List.of("start")), table.column(List.of("end")), warn);
   }
 
   /** Reads positions over time, and links the sites while they are in range. */
   static Loaded<Graph> positions(Path file, double range, Consumer<String> warn)
       throws IOException {
-    return new GraphFile(file, SITE, List.of("time_s", "site", "x", "y"), warn)
-        .readPositions(range);
+    return new GraphFile(file, List.of("time_s", "site", "x", "y"), warn).readPositions(range);
   }
 
-  private Loaded<Graph> readLinks(int start, int end) throws IOException {
-    int one = column(ONE);
-    int other = column(OTHER);
+  private Loaded<Graph> readLinks(int start, int end, Consumer<String> warn) throws IOException {
+    int one = column(GraphHeader.ONE);
+    int other = column(GraphHeader.OTHER);
     int[] fields =
         LinkFields.KEYS.stream().mapToInt(cells::column).filter(column -> column >= 0).toArray();
     cells.observe(fields);
@@ -171,12 +179,25 @@ final class GraphFile {
       cells.observe(start, end);
       findOrigin(start);
     }
-    Graph.Builder graph = new Graph.Builder();
+    List<String> ignored =
+        cells.ignored().stream().filter(name -> !ColumnName.of(name).key().equals("end")).toList();
+    if (!ignored.isEmpty()) {
+      warn.accept(
+          "warning: %s: the columns %s are ignored; a link may have rtt_ms, delay_ms, mbit and loss"
+              .formatted(file, FileSummary.list(ignored)));
+    }
+    // Both ends of a contact often record it, each with its own times.
+    DistinctLinks graph = new DistinctLinks(/* allowsParallel= */ start >= 0);
     forEachRow(
         row -> {
           Link.Quality quality = Link.Quality.DEFAULT;
           for (int field : fields) {
-            if (!InputFiles.isGap(cells.text(row, field))) {
+            // A matrix writes "inf" for no link. Here it must not become the default.
+            String text = cells.text(row, field);
+            if (text.equalsIgnoreCase("inf")) {
+              throw cells.refusal(row, field, "is not finite; write a number, or remove the line");
+            }
+            if (!InputFiles.isGap(text)) {
               quality =
                   LinkFields.with(quality, cells.columns().get(field), cells.number(row, field));
             }
@@ -187,9 +208,10 @@ final class GraphFile {
             throw cells.refusal(
                 row, end, "is before the start; write the time at which the contact ends");
           }
-          graph.addLink(name(row, one), name(row, other), fromNanos, untilNanos, quality);
+          graph.add(row.line(), name(row, one), name(row, other), fromNanos, untilNanos, quality);
         });
-    return describe(file, graph.build(), summarize());
+    FileSummary summary = summarize();
+    return describe(file, graph.build(summary), summary);
   }
 
   private Loaded<Graph> readPositions(double range) throws IOException {
@@ -206,10 +228,14 @@ final class GraphFile {
             throw new IllegalArgumentException(
                 "has more than %d positions; cut it with head".formatted(MAX_POSITIONS));
           }
-          points
-              .computeIfAbsent(name(row, site), first -> new TreeMap<>())
-              .put(
-                  nanos(row, time), new Movement.Point(cells.number(row, x), cells.number(row, y)));
+          Movement.Point point = new Movement.Point(cells.number(row, x), cells.number(row, y));
+          Movement.Point earlier =
+              points
+                  .computeIfAbsent(name(row, site), first -> new TreeMap<>())
+                  .put(nanos(row, time), point);
+          if (earlier != null && !earlier.equals(point)) {
+            throw cells.refusal(row, site, "has another position at this time already; remove one");
+          }
         });
     Map<String, Movement.Track> tracks = new LinkedHashMap<>();
     points.forEach((name, ofSite) -> tracks.put(name, Movement.Track.through(ofSite)));
@@ -224,7 +250,7 @@ final class GraphFile {
   }
 
   private String name(Row row, int column) {
-    String name = cells.text(row, column);
+    String name = cells.name(row, column);
     if (name.isEmpty()) {
       throw cells.refusal(row, column, "is empty; name the site, after a single separator");
     }
@@ -233,6 +259,15 @@ final class GraphFile {
           row,
           column,
           "holds a separator, but spaces seem to divide the cells; save the file as CSV with a header");
+    }
+    // Single letters are left alone: a graph may well have the sites a and A.
+    String first = name.length() == 1 ? null : spellings.putIfAbsent(LatencyMatrix.key(name), name);
+    if (first != null && !first.equals(name)) {
+      throw cells.refusal(
+          row,
+          column,
+          "is another spelling of %s; write both alike, or give them different names"
+              .formatted(Excerpt.of(first)));
     }
     return name;
   }

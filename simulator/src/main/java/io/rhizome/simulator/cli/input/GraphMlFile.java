@@ -39,7 +39,7 @@ final class GraphMlFile {
   private final Map<String, Map<String, String>> nodes = new LinkedHashMap<>();
   private final List<Edge> edges = new ArrayList<>();
 
-  private record Edge(String source, String target, Map<String, String> values) {}
+  private record Edge(int line, String source, String target, Map<String, String> values) {}
 
   private GraphMlFile() {}
 
@@ -55,12 +55,14 @@ final class GraphMlFile {
     Graph graph;
     try (InputStream in = Files.newInputStream(file)) {
       contents.parse(factory.createXMLStreamReader(in));
-      graph = contents.toGraph(summary);
+      graph = contents.toGraph(file, summary);
     } catch (XMLStreamException e) {
       throw new InputException(
           "%s: is not valid GraphML (%s); export it again"
               .formatted(file, String.valueOf(e.getMessage()).replace('\n', ' ')),
           e);
+    } catch (InputException e) {
+      throw e;
     } catch (IllegalArgumentException e) {
       throw new InputException(file + ": " + e.getMessage(), e);
     }
@@ -89,7 +91,12 @@ final class GraphMlFile {
           }
           case "edge" -> {
             values = new LinkedHashMap<>(defaults);
-            edges.add(new Edge(attribute(xml, "source"), attribute(xml, "target"), values));
+            edges.add(
+                new Edge(
+                    xml.getLocation().getLineNumber(),
+                    attribute(xml, "source"),
+                    attribute(xml, "target"),
+                    values));
           }
           default -> {}
         }
@@ -112,7 +119,7 @@ final class GraphMlFile {
     return Objects.requireNonNullElse(xml.getAttributeValue(null, name), "");
   }
 
-  private Graph toGraph(FileSummary summary) {
+  private Graph toGraph(Path file, FileSummary summary) {
     boolean labelled =
         nodes.values().stream()
                 .map(node -> LatencyMatrix.key(node.getOrDefault("label", "")))
@@ -121,12 +128,22 @@ final class GraphMlFile {
                 .count()
             == nodes.size();
     UnaryOperator<String> name = id -> labelled ? node(id).getOrDefault("label", id) : id;
-    Graph.Builder builder = new Graph.Builder();
+    DistinctLinks builder = new DistinctLinks(/* allowsParallel= */ true);
     nodes.keySet().forEach(id -> builder.addSite(name.apply(id)));
-    edges.forEach(
-        edge ->
-            builder.addLink(name.apply(edge.source()), name.apply(edge.target()), quality(edge)));
-    Graph graph = builder.build();
+    for (Edge edge : edges) {
+      try {
+        builder.add(
+            edge.line(),
+            name.apply(edge.source()),
+            name.apply(edge.target()),
+            0,
+            Link.FOR_EVER,
+            quality(edge));
+      } catch (IllegalArgumentException e) {
+        throw new InputException("%s:%d: %s".formatted(file, edge.line(), e.getMessage()), e);
+      }
+    }
+    Graph graph = builder.build(summary);
     summary.addRows(edges.size());
     summary.addFact(labelled ? "sites named by their labels" : "sites named by their ids");
     summary.addFact(

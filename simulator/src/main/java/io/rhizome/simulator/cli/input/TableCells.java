@@ -12,6 +12,7 @@ import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -23,6 +24,7 @@ final class TableCells {
   private final RowSource source;
   private final SavedNumbers numbers;
   private final BitSet used = new BitSet();
+  private final FileSummary summary;
   private long rows;
 
   private interface RowSource {
@@ -33,6 +35,7 @@ final class TableCells {
     this.file = file;
     this.columns = columns;
     this.source = source;
+    this.summary = new FileSummary(file);
     this.numbers = new SavedNumbers(file, separator);
   }
 
@@ -44,6 +47,25 @@ final class TableCells {
         action -> {
           try (SavedTable.Cursor cursor = table.open()) {
             cursor.forEach(action);
+          }
+        });
+  }
+
+  /** Reads the rows below a header that was found among them. */
+  static TableCells below(SavedRows rows, Row header) {
+    String file = rows.file().name();
+    SavedTable.Header names =
+        new SavedTable.Header(rows.separator(), header.line(), header.cells());
+    return new TableCells(
+        file,
+        rows.separator(),
+        header.cells(),
+        action -> {
+          try (SavedTable.Cursor cursor = rows.open()) {
+            cursor.forEach(
+                row ->
+                    Optional.ofNullable(names.row(file, row.line(), row.cells()))
+                        .ifPresent(action));
           }
         });
   }
@@ -120,9 +142,8 @@ final class TableCells {
         .toList();
   }
 
-  /** Returns a summary with the columns, and the rows of the last pass. */
+  /** Returns a summary with the columns, and the rows of the last pass. Call it once. */
   FileSummary summarize() {
-    FileSummary summary = new FileSummary(file);
     summary.addRows(rows);
     summary.setColumns(used.stream().mapToObj(columns::get).toList(), ignored());
     return summary;
@@ -145,6 +166,13 @@ final class TableCells {
 
   String text(Row row, int column) {
     return column < 0 ? "" : row.cells().get(column);
+  }
+
+  /** Returns the name of a site or a model, and notes its line for later messages. */
+  String name(Row row, int column) {
+    String name = text(row, column);
+    summary.noteName(name, row.line());
+    return name;
   }
 
   double number(Row row, int column) {

@@ -136,8 +136,8 @@ public final class TraceFile {
             add(
                 new RecordedRequest(
                     times.nanos(row),
-                    cells.text(row, model).intern(),
-                    cells.text(row, site).intern(),
+                    cells.name(row, model).intern(),
+                    cells.name(row, site).intern(),
                     cells.count(row, input),
                     cells.count(row, output),
                     cells.count(row, bytes),

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GraphFileTest {
   private static final long SECOND = 1_000_000_000L;
@@ -63,6 +64,47 @@ class GraphFileTest {
     assertThat(links("node1,node2\nnode2,node3\n").links()).hasSize(2);
     assertThat(links("node1 node2\nnode2 node3\n").links()).hasSize(2);
     assertThat(links("node1,node2\na,b\n").names()).containsExactly("a", "b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "u,v~a,b~b,c",
+        "u v~a b~b c",
+        ",u,v~0,a,b~1,b,c",
+        "source target~a b~b c",
+        "Site A;Site B~a;b~b;c",
+        "FromNodeId\tToNodeId~a\tb~b\tc",
+        "source,target~# the core, first~a,b~b,c"
+      })
+  void readsTheUsualHeaders(String lines) throws IOException {
+    assertThat(links(lines.replace('~', '\n')).names()).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void sitesMayBeNamedLikeTheColumnsOfAHeader() throws IOException {
+    assertThat(links("u,v\nv,w\n").names()).containsExactly("u", "v", "w");
+    assertThat(links("source a\na sink\n").names()).containsExactly("source", "a", "sink");
+    assertThat(links("h,i\ni,j\nj,k\n").links()).hasSize(3);
+  }
+
+  @Test
+  void countsTheTwoDirectionsOfALinkAsOne() throws IOException {
+    Loaded<Graph> loaded =
+        GraphFile.links(file("source,target,rtt_ms,weight\na,b,5,1\nb,a,5,1\n"), warnings::add);
+
+    assertThat(loaded.contents().links()).hasSize(1);
+    assertThat(loaded.summary().line()).contains("1 rows used, 1 cut (1 that repeat a link");
+    assertThat(warnings).singleElement().asString().contains("the columns 'weight' are ignored");
+  }
+
+  @Test
+  void contactsMayOverlapUnlessTheyContradictEachOther() throws IOException {
+    String contacts = "source,target,start_s,end_s,mbit\na,b,0,10,1\nb,a,5,20,1\na,b,20,30,2\n";
+
+    assertThat(GraphFile.contacts(file(contacts), warnings::add).contents().links()).hasSize(3);
+    assertThatThrownBy(() -> GraphFile.contacts(file(contacts + "a,b,15,16,3\n"), warnings::add))
+        .hasMessageContaining(":5: the link between 'a' and 'b' appears twice, first in line 2");
   }
 
   @Test
@@ -174,6 +216,13 @@ class GraphFileTest {
       source,target,loss~a,b,5 | :2: loss must be from 0 to 1
       source,other~a,b | has no column 'target'
       a a | gives no link
+      source,target,rtt_ms~s1,s2,100~s2,s1,10 | :3: the link between 's2' and 's1' appears twice, first in line 2
+      a b~b c~a b | :3: the link between 'a' and 'b' appears twice, first in line 1
+      left,right~a,b~b,c | :1: 'left' and 'right' appear in no other line
+      source,target~madrid,paris~paris,MADRID | :3: target 'MADRID' is another spelling of 'madrid'
+      source,target~z\u00fcrich,paris~zu\u0308rich,rome | is another spelling of
+      source,target,rtt_ms~a,b,inf | :2: rtt_ms 'inf' is not finite
+      a,b,rtt_ms~a,b,5 | has no column 'source'
       <graphml><edge source="a" target="b"/></graphml> | which is missing
       <!DOCTYPE g [<!ENTITY e "x">]><graphml><node id="&e;"/></graphml> | is not valid GraphML
       """)
