@@ -6,11 +6,13 @@ Only the latter needs more than Python 3.10. See docs/reference/python-routers.m
 """
 
 import contextlib
+import difflib
 import functools
 import json
 import math
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -37,6 +39,10 @@ _PROTOCOL = 1  # The simulator's class Messages describes it.
 _MAX_TRACEBACK_CHARS = 5_000
 _MAX_FEATURE = 1e6
 _FEATURES = 9
+_HOOKS = {
+    "Router": ("route", "inquire", "on_outcome", "on_load", "on_refusal"),
+    "NextHopRouter": ("route", "next_packet", "acknowledge", "on_acknowledged", "advertise", "on_advert"),
+}
 
 
 @dataclass(frozen=True)
@@ -160,10 +166,40 @@ def _seed(seed: int) -> None:
         numpy.random.seed(seed % 2**32)
 
 
-def _create(make_router: Callable[[], Any]) -> tuple[dict[int, Any], list[str]]:
-    """Returns the routers, each made at its first use, and their optional methods that cost the simulator messages."""
+def _used_names(code: types.CodeType) -> set[str]:
+    inner = [_used_names(each) for each in code.co_consts if isinstance(each, types.CodeType)]
+    return set(code.co_names).union(*inner)
+
+
+def _check_hooks(router: object, class_name: str) -> None:
+    """Refuses a method that looks like a hook, but that neither the simulator nor the class would call."""
+    functions = {
+        name: function
+        for owner in reversed(type(router).__mro__)
+        for name, member in vars(owner).items()
+        if isinstance(function := getattr(member, "__func__", member), types.FunctionType)
+    }
+    hooks = _HOOKS[class_name]
+    missing = [hook for hook in hooks if not hasattr(router, hook)]
+    used = set(hooks).union(*(_used_names(function.__code__) for function in functions.values()))
+    for name, function in functions.items():
+        if name in used or name.startswith("_"):
+            continue
+        meant = difflib.get_close_matches(name.lower(), missing, n=1, cutoff=0.8)
+        if meant or re.match("on[_A-Z]", name) or any(name in others for others in _HOOKS.values()):
+            code = function.__code__
+            remedy = f"name it {meant[0]}" if meant else f"the hooks are {', '.join(hooks)}"
+            raise TypeError(
+                f"{code.co_filename}:{code.co_firstlineno}: {name} is no hook of a {class_name}, so nothing calls it;"
+                f" {remedy}; if it is a helper, begin its name with _"
+            )
+
+
+def _create(make_router: Callable[[], Any], class_name: str = "Router") -> tuple[dict[int, Any], list[str]]:
+    """Returns the routers, each made at its first use, and their hooks. The simulator calls no others."""
     unused = [make_router()]
-    methods = [name for name in ("inquire", "on_load", "on_refusal") if hasattr(unused[0], name)]
+    _check_hooks(unused[0], class_name)
+    methods = [name for name in _HOOKS[class_name] if hasattr(unused[0], name)]
     return defaultdict(lambda: unused.pop() if unused else make_router()), methods
 
 
@@ -376,7 +412,8 @@ class Neighbour:
     name: str
     rtt_ms: float  # without queues
     loss: float
-    backlog_ms: float  # the time until the link has sent what it was given
+    backlog_ms: float  # the time until the link has sent its queue
+    queued: dict[str, int] = field(default_factory=dict, hash=False)  # the packets in that queue, by destination
 
 
 @dataclass(frozen=True)
@@ -384,9 +421,9 @@ class Site:
     """The local knowledge of a class `NextHopRouter`, which `rhizome sim run --next-hop FILE.py` runs."""
 
     name: str
-    time_ms: float
+    time_ms: float  # as the timeline counts it, so negative in the warm-up
     neighbours: list[Neighbour]
-    queued: dict[str, int]  # the packets that wait here for each destination
+    queued: dict[str, int]  # the packets that wait here for each destination, also in the queues of links
 
 
 def _finite(method: str, value: Any) -> float:
@@ -395,14 +432,23 @@ def _finite(method: str, value: Any) -> float:
     return float(value)
 
 
+def _next_packet(router: Any, site: object, neighbour: dict[str, Any], offered: list[dict[str, Any]]) -> int | None:
+    """Returns the position of the packet that the router chooses for a free link."""
+    packets = [Packet(**each) for each in offered]
+    chosen = router.next_packet(Neighbour(**neighbour), list(packets), site)
+    if chosen is not None and chosen not in packets:
+        raise TypeError(f"next_packet returned {chosen!r:.200}; return one of the packets that it was given, or None")
+    return None if chosen is None else packets.index(chosen)
+
+
 def _answer_hop(router: object, message: dict[str, Any]) -> dict[str, Any]:
-    """Calls a method of a next-hop router, if it has that method."""
+    """Calls a method of a next-hop router."""
     method = message["method"]
-    if not hasattr(router, method):
-        return {"type": "result"}
     arguments: list[object] = [Packet(**message["packet"])] if message["packet"] else []
     if site := message["site"]:
         arguments.append(Site(**site | {"neighbours": [Neighbour(**each) for each in site["neighbours"]]}))
+    if method == "next_packet":
+        return {"type": "result", "value": _next_packet(router, arguments[0], *message["rest"])}
     value = getattr(router, method)(*arguments, *message["rest"])
     if method == "acknowledge":
         value = _finite(method, value)
@@ -431,11 +477,16 @@ def _load(file: str, class_name: str, parameters: dict[str, str]) -> Callable[[]
     module.__file__ = str(path)
     exec(compile(path.read_bytes(), path, "exec"), vars(module))
     router: Any = getattr(module, class_name, None)
-    if router is Router or not hasattr(router, "route"):
-        if class_name == "Router" and hasattr(getattr(module, "NextHopRouter", None), "route"):
+    schedules = class_name == "NextHopRouter" and hasattr(router, "next_packet")
+    if router is Router or not (hasattr(router, "route") or schedules):
+        if class_name == "Router" and hasattr(module, "NextHopRouter"):
             raise TypeError(f"{file} has a NextHopRouter, but no class Router; pass it with --next-hop")
         arguments = "request, nodes" if class_name == "Router" else "packet, site"
         raise TypeError(f"{file} has no class {class_name} with a method route(self, {arguments}); add one")
+    for hook in _HOOKS[class_name]:
+        stray = getattr(getattr(module, hook, None), "__code__", None)
+        if stray and stray.co_varnames[:1] == ("self",) and not hasattr(router, hook):
+            raise TypeError(f"{file}:{stray.co_firstlineno}: {hook} is outside the class {class_name}; indent it")
     return functools.partial(router, **{name: _parse_parameter(text) for name, text in parameters.items()})
 
 
@@ -457,7 +508,7 @@ def _serve() -> None:
     try:
         start = json.loads(sys.stdin.readline())
         _seed(start["seed"])
-        routers, methods = _create(_load(start["file"], start["class"], start["parameters"]))
+        routers, methods = _create(_load(start["file"], start["class"], start["parameters"]), start["class"])
         send({"type": "done", "methods": methods})
         for line in sys.stdin:
             message = json.loads(line)

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.plugin.Plugins;
 import io.rhizome.simulator.cli.compare.Comparison;
+import io.rhizome.simulator.cli.compare.PlotLabels;
 import io.rhizome.simulator.cli.compare.PlotReport;
 import io.rhizome.simulator.cli.compare.PolicyReport;
 import io.rhizome.simulator.cli.compare.PolicyRuns;
@@ -90,6 +91,13 @@ final class RunCommand implements Callable<Integer> {
   @Nullable Path html;
 
   @Option(
+      names = "--label",
+      paramLabel = "NAME=TEXT",
+      description =
+          "Give a variant, a swept field or a measure such as p99_ms your own label in the plots.")
+  List<String> labels = List.of();
+
+  @Option(
       names = {"--router", "--policy"},
       paramLabel = "NAME|CLASS|FILE.py",
       description =
@@ -110,7 +118,7 @@ final class RunCommand implements Callable<Integer> {
       names = "--next-hop",
       paramLabel = "NAME|CLASS|FILE.py",
       description =
-          "Choose the next hop of each message in a mesh with shortest_path, q_routing, a class or a Python file;"
+          "Choose the next hop of each message in a mesh with shortest_path, q_routing, backpressure, a class or a Python file;"
               + " default is the nodes' own paths. Repeat the option to compare routers.")
   List<String> nextHops = List.of();
 
@@ -162,7 +170,7 @@ final class RunCommand implements Callable<Integer> {
       return compare();
     }
     for (String option :
-        List.of("--router", "--placement", "--next-hop", "--set", "--sweep", "--html")) {
+        List.of("--router", "--placement", "--next-hop", "--set", "--sweep", "--html", "--label")) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
         throw usage(
             "%s is for scenarios of kind %s, and %s is of kind gossip; remove the option"
@@ -203,6 +211,7 @@ final class RunCommand implements Callable<Integer> {
       throw usage("--threads must be at least 1, not " + threads);
     }
     List<Variant> variants = variants();
+    PlotLabels plotLabels = plotLabels(variants);
     if (seeds.last() - seeds.first() >= PolicyRuns.MAX_RUNS / variants.size()) {
       throw usage("these are more than %d runs; use fewer --seeds".formatted(PolicyRuns.MAX_RUNS));
     }
@@ -219,7 +228,7 @@ final class RunCommand implements Callable<Integer> {
     } else {
       tell(PolicyReport.origin(variants));
     }
-    PlotReport plots = new PlotReport(summaries);
+    PlotReport plots = new PlotReport(summaries, plotLabels);
     if (csv != null) {
       plots.writeFiles(csv);
     }
@@ -227,6 +236,17 @@ final class RunCommand implements Callable<Integer> {
       Files.writeString(html, plots.html(notes));
     }
     return 0;
+  }
+
+  private PlotLabels plotLabels(List<Variant> variants) {
+    if (!labels.isEmpty() && csv == null && html == null) {
+      throw usage("--label is for plots; add --csv DIR or --html FILE");
+    }
+    try {
+      return new PlotLabels(labels, variants);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
   }
 
   private List<Variant> variants() throws IOException {

@@ -34,6 +34,7 @@ final class ScenarioFiles {
           "hierarchy",
           "mesh",
           "proxy",
+          "diamond",
           "irregular-grid",
           "moving");
 

@@ -21,9 +21,11 @@ public final class CurrentLinks {
    * Schedules all changes of the graph.
    *
    * @param startNanos the queue's time at the end of the warm-up
+   * @param changed runs after all changes of one instant
    */
-  public CurrentLinks(Graph graph, EventQueue queue, long startNanos) {
+  public CurrentLinks(Graph graph, EventQueue queue, long startNanos, Runnable changed) {
     links = graph.links();
+    SortedSet<Long> instants = new TreeSet<>();
     graph.names().forEach(site -> current.add(new TreeMap<>()));
     for (int i = 0; i < links.size(); i++) {
       int position = i;
@@ -32,9 +34,11 @@ public final class CurrentLinks {
       for (long nanos : new long[] {link.fromNanos(), link.untilNanos()}) {
         if (nanos > 0 && nanos != Link.FOR_EVER) {
           queue.at(startNanos + nanos, () -> update(position, nanos));
+          instants.add(nanos);
         }
       }
     }
+    instants.forEach(nanos -> queue.at(startNanos + nanos, changed));
   }
 
   private void update(int position, long nanos) {

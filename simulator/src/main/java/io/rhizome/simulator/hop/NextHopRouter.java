@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * learns of other sites only from acknowledgements and adverts. One thread calls all instances of a
  * run.
  *
+ * <p>A {@link LinkScheduler} also chooses the order in which packets leave.
+ *
  * <p>A class needs a public constructor without arguments. It must take time and chance only from
  * the simulator, so that a seed repeats a run.
  */
@@ -38,15 +40,22 @@ public interface NextHopRouter {
    * A site to which there is a link now.
    *
    * @param rttMs the link's round trip without queues
-   * @param backlogMs the time until the link has sent what it was given
+   * @param backlogMs the time until the link has sent its queue
+   * @param queued the number of packets that wait for this link, by their destination
    */
-  record Neighbour(String name, double rttMs, double loss, double backlogMs) {}
+  record Neighbour(
+      String name,
+      double rttMs,
+      double loss,
+      double backlogMs,
+      SortedMap<String, Integer> queued) {}
 
   /**
    * The local knowledge of a site.
    *
-   * @param timeMs the virtual clock; use only differences
-   * @param queued the number of packets that wait here for each destination
+   * @param timeMs the time as the scenario's timeline counts it, which is negative in the warm-up
+   * @param queued the number of packets that wait here for each destination, those in the queues of
+   *     links too
    */
   record Site(
       String name, double timeMs, List<Neighbour> neighbours, SortedMap<String, Integer> queued) {}
@@ -64,8 +73,8 @@ public interface NextHopRouter {
   }
 
   /**
-   * Returns the name of a neighbour, of which there is at least one, or null to be asked again
-   * within a second.
+   * Returns the name of the neighbour in whose queue a packet waits from now on, or null to be
+   * asked again within a second. The site has at least one neighbour.
    */
   @Nullable String route(Packet packet, Site site);
 

@@ -70,9 +70,7 @@ final class Arrivals {
   static void check(MeshWorld world) {
     WorkloadSetup workload = world.scenario().workload();
     MeshLayout layout = world.layout();
-    if (world.entries(layout.sites().get(0)).isEmpty()) {
-      throw new IllegalArgumentException("workload.via: this site has no nodes; name another");
-    }
+    var unusedEntries = world.entries(layout.sites().get(0));
     if (layout.sites().stream().allMatch(site -> site.setup().users() == 0)) {
       throw new IllegalArgumentException("sites: users is 0 at every site; raise it at one");
     }
@@ -192,10 +190,20 @@ final class Arrivals {
   }
 
   private void addRun(long nanos, Location site, String model, long bytes) {
+    items.add(drawRun(world, nanos, site, model, bytes, random));
+  }
+
+  /** Draws a request for a model without an engine. With 0 bytes, it has the model's usual size. */
+  static Item drawRun(
+      MeshWorld world,
+      long nanos,
+      Location site,
+      String model,
+      long bytes,
+      SplittableRandom random) {
     ModelSetup setup = world.model(model);
     double work = world.serviceNanos(setup) * world.runTimes(setup).draw(random);
-    items.add(
-        new Item(nanos, site, model, bytes > 0 ? bytes : setup.request().bytes(), work, null));
+    return new Item(nanos, site, model, bytes > 0 ? bytes : setup.request().bytes(), work, null);
   }
 
   private void addConversation(long startNanos, Location site, String model) {

@@ -4,7 +4,6 @@ package io.rhizome.simulator.mesh;
 import io.rhizome.simulator.SimNetwork;
 import io.rhizome.simulator.mesh.MeshLayout.Location;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
-import io.rhizome.simulator.mesh.MeshLinks.Traffic;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,7 +41,8 @@ final class IdealGossipPaths {
 
   private void count(Step last, int bytes) {
     for (Step step = last; step.before() != null; step = step.before()) {
-      run.links.count(step.before().site(), step.site(), Traffic.CONTROL, bytes);
+      boolean unused =
+          run.links.countDatagram(step.before().site().number(), step.site().number(), bytes);
     }
   }
 
@@ -59,13 +59,16 @@ final class IdealGossipPaths {
   private Map<Integer, Step> search(Location source) {
     Map<Integer, Step> reached = new LinkedHashMap<>();
     PriorityQueue<Step> open = new PriorityQueue<>(Comparator.comparingLong(Step::delayNanos));
-    open.add(new Step(source, run.links.rttNanos(source, source) / 2, null));
+    open.add(new Step(source, run.wiring.delayNanos(source.number(), source.number()), null));
     while (!open.isEmpty()) {
       Step step = open.remove();
       if (reached.putIfAbsent(step.site().number(), step) == null && run.isUp(step.site())) {
-        for (Location next : run.links.neighbours(step.site())) {
+        for (Location next : run.wiring.neighbours(step.site())) {
           open.add(
-              new Step(next, step.delayNanos() + run.links.rttNanos(step.site(), next) / 2, step));
+              new Step(
+                  next,
+                  step.delayNanos() + run.wiring.delayNanos(step.site().number(), next.number()),
+                  step));
         }
       }
     }

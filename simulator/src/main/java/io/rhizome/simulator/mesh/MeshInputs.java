@@ -8,6 +8,7 @@ import io.rhizome.simulator.graph.Graph;
 import io.rhizome.simulator.scenario.SiteSetup;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * The contents of the files that a scenario names. Runs may share them.
@@ -17,6 +18,8 @@ import java.util.Map;
  * @param places the sites of the table {@code places}
  * @param trace empty if the workload is generated
  * @param runTimes the distribution of each model that the scenario describes, by its name
+ * @param locate puts the file and the line before a message that starts with a field of the
+ *     scenario
  */
 public record MeshInputs(
     List<LatencyMatrix> matrices,
@@ -24,4 +27,5 @@ public record MeshInputs(
     List<SiteSetup> places,
     List<RecordedRequest> trace,
     Map<String, RunTimes> runTimes,
-    SimulatedPolicy policy) {}
+    SimulatedPolicy policy,
+    UnaryOperator<String> locate) {}

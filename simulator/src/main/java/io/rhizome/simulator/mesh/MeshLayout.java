@@ -33,6 +33,9 @@ public final class MeshLayout {
   private final MeshScenario.Latencies latencies;
   private final List<LatencyMatrix> matrices;
 
+  /** The names in the scenario's own list of sites. */
+  private final List<String> listed;
+
   /** The result of {@link #roundTrips} for the first matrix. */
   private final long[][] rttNanos;
 
@@ -62,6 +65,7 @@ public final class MeshLayout {
   MeshLayout(MeshScenario scenario, MeshInputs inputs, List<String> inGraph) {
     latencies = scenario.latencies();
     matrices = inputs.matrices();
+    listed = scenario.sites().stream().map(SiteSetup::name).toList();
     for (SiteSetup setup : setups(scenario, inputs, inGraph)) {
       add(new Location(sites.size(), setup, scenario.tier(setup.tier())));
     }
@@ -130,7 +134,8 @@ public final class MeshLayout {
   private int place(int period, Location site) {
     int place = matrices.get(period).number(site.name());
     if (place < 0) {
-      throw unknown("sites", "place in the matrix", site.name(), matrices.get(period).names());
+      throw unknown(
+          field(site.name()), "place in the matrix", site.name(), matrices.get(period).names());
     }
     return place;
   }
@@ -157,8 +162,7 @@ public final class MeshLayout {
   }
 
   /** Without sites of its own, a scenario has those of its matrix, or else of its trace. */
-  private static List<SiteSetup> setups(
-      MeshScenario scenario, MeshInputs inputs, List<String> inGraph) {
+  private List<SiteSetup> setups(MeshScenario scenario, MeshInputs inputs, List<String> inGraph) {
     List<SiteSetup> given =
         Stream.concat(scenario.sites().stream(), inputs.places().stream()).toList();
     if (!inGraph.isEmpty()) {
@@ -181,11 +185,11 @@ public final class MeshLayout {
   /**
    * Returns the sites of a graph in its order, as the scenario describes them or with the defaults.
    */
-  private static List<SiteSetup> setupsOfGraph(List<SiteSetup> given, List<String> names) {
+  private List<SiteSetup> setupsOfGraph(List<SiteSetup> given, List<String> names) {
     List<String> described = given.stream().map(SiteSetup::name).toList();
     for (String name : described) {
       if (!names.contains(name)) {
-        throw unknown("sites", "site in the graph", name, names);
+        throw unknown(field(name), "site in the graph", name, names);
       }
     }
     return Stream.concat(
@@ -195,10 +199,16 @@ public final class MeshLayout {
         .toList();
   }
 
+  /** Returns the field that describes a site, for a message. */
+  private String field(String site) {
+    return listed.contains(site) ? "sites[" + listed.lastIndexOf(site) + "]" : "sites";
+  }
+
   private void add(Location site) {
     String name = Excerpt.of(site.name());
     if (byName.put(LatencyMatrix.key(site.name()), site) != null) {
-      throw new IllegalArgumentException("sites: " + name + " appears twice; rename one");
+      throw new IllegalArgumentException(
+          field(site.name()) + ": " + name + " appears twice; rename one");
     }
     if (Stream.of(site.name(), site.setup().tier(), site.setup().region())
         .anyMatch(label -> label.length() > MAX_NAME_CHARS)) {
@@ -279,12 +289,29 @@ public final class MeshLayout {
     return names.stream().flatMap(name -> machines(field, name).stream()).distinct().toList();
   }
 
+  /** Like {@link #selectMachines}, but each name must stand for a machine that can run models. */
+  List<Machine> selectWorkers(String field, List<String> names) {
+    for (String name : names) {
+      if (machines(field, name).stream()
+          .allMatch(machine -> machine.site().tier().workers() == 0)) {
+        throw new IllegalArgumentException(
+            "%s: %s has no workers, so it can hold no model; name another, or raise workers"
+                .formatted(field, Excerpt.of(name)));
+      }
+    }
+    return selectMachines(field, names);
+  }
+
   private List<Machine> machines(String field, String name) {
     List<Machine> named = machines.stream().filter(node -> node.name().equals(name)).toList();
     if (!named.isEmpty() && find(name).isEmpty()) {
       return named;
     }
     List<Location> selected = select(field, "node, site or tier", name).toList();
+    if (selected.stream().allMatch(site -> site.nodes() == 0)) {
+      throw new IllegalArgumentException(
+          "%s: %s has no nodes; name another, or raise nodes".formatted(field, Excerpt.of(name)));
+    }
     return machines.stream()
         .filter(node -> selected.stream().anyMatch(site -> site.number() == node.site().number()))
         .toList();
@@ -302,13 +329,14 @@ public final class MeshLayout {
     return selected.stream();
   }
 
-  private List<String> siteNames() {
+  List<String> siteNames() {
     return sites.stream().map(Location::name).toList();
   }
 
   static IllegalArgumentException unknown(
       String field, String what, String name, List<String> known) {
-    return new IllegalArgumentException(
+    return new UnknownNameException(
+        name,
         "%s: there is no %s %s; %s"
             .formatted(
                 field,

@@ -14,7 +14,15 @@ import java.util.function.ToLongFunction;
  * @param events the number of events that the simulation executed
  */
 public record MeshResult(
-    List<RequestResult> requests, List<LinkTotal> links, double computeCost, long events) {
+    List<RequestResult> requests,
+    List<LinkTotal> links,
+    double computeCost,
+    long events,
+    MeshHistory history) {
+  /** Returns a result of only some requests, for their figures. */
+  public static MeshResult of(List<RequestResult> requests) {
+    return new MeshResult(requests, List.of(), 0, 0, new MeshHistory(1, List.of(), List.of(), 0));
+  }
 
   /** Returns the bytes between all sites. */
   public long bytes() {

@@ -7,18 +7,24 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.graph.CurrentLinks;
+import io.rhizome.simulator.graph.Graph;
 import io.rhizome.simulator.hop.NextHopSource;
+import io.rhizome.simulator.link.Links;
 import io.rhizome.simulator.mesh.MeshLayout.Location;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
 import io.rhizome.simulator.placement.SimModels;
+import io.rhizome.simulator.request.Fabric;
 import io.rhizome.simulator.routing.RandomStreams;
+import io.rhizome.text.InputException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +32,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
@@ -46,16 +53,27 @@ public final class MeshRun {
   final MeshWorld world;
   final MeshChoices choices;
   final Simulation simulation;
-  final MeshLinks links;
+  final MeshWiring wiring;
+  final Links links;
+  final Fabric fabric;
 
   /** Null if the nodes choose their own paths. */
   final @Nullable HopNetwork hops;
 
+  /** Is told each move that placement has completed. */
+  BiConsumer<MeshNode, Move> onMoved = (node, move) -> {};
+
+  private final MeshTimeline timeline;
+  private final HistoryRecorder history;
+  private final SplittableRandom works;
   private final RandomStreams streams;
   private final SplittableRandom entries;
   private final List<Machine> machines;
   private final Map<NodeId, Machine> byId = new LinkedHashMap<>();
-  private final List<MeshNode> nodes = new ArrayList<>();
+
+  /** The latest instance of each machine that has started, by its number. */
+  private final SortedMap<Integer, MeshNode> nodes = new TreeMap<>();
+
   private final List<List<Machine>> entryMachines = new ArrayList<>();
   private final SortedMap<String, MeshTransfers> transfers = new TreeMap<>();
 
@@ -68,6 +86,10 @@ public final class MeshRun {
   private long meteringChanges;
   private final List<Arrivals.Item> arrivals;
   private final RequestResult[] results;
+
+  /** The number of requests in the warm-up, which come first. */
+  private final int unmeasured;
+
   private int ended;
   private int starts;
   private double computeCost;
@@ -82,18 +104,117 @@ public final class MeshRun {
     simulation.withoutTrace();
     streams = new RandomStreams(seed);
     entries = streams.of("entries", 0);
-    CurrentLinks graph =
-        world.scenario().graph() == null
+    works = streams.of("works", 0);
+    Graph graph = world.scenario().graph() == null ? null : world.graph(seed);
+    timeline = new MeshTimeline(world, graph);
+    try {
+      timeline.check();
+    } catch (IllegalArgumentException e) {
+      throw new InputException(
+          world
+              .inputs()
+              .locate()
+              .apply(e.getMessage() + " (the graph is that of seed " + seed + ")"),
+          e);
+    }
+    history = new HistoryRecorder(simulation, world);
+    CurrentLinks current =
+        graph == null
             ? null
-            : new CurrentLinks(world.graph(seed), simulation.queue(), world.warmUp().toNanos());
-    links = new MeshLinks(simulation, world, graph, streams.of("links", 0));
+            : new CurrentLinks(graph, simulation.queue(), world.warmUp().toNanos(), this::onChange);
+    wiring = new MeshWiring(simulation, world, current, history);
+    double jitter = world.scenario().latencies().jitter().value();
+    Links.Settings settings =
+        new Links.Settings(world.layout().sites().size(), jitter, world.scenario().retransmit());
+    links =
+        new Links(simulation.time(), simulation.queue(), wiring, settings, streams.of("links", 0));
     machines = world.layout().machines();
     machines.forEach(machine -> byId.put(SimNode.idOf(machine.host()), machine));
+    // Hosts are numbered on first use, and must have the numbers of their machines.
+    machines.forEach(machine -> simulation.network().number(machine.host()));
+    simulation.network().jitter(jitter);
+    world.layout().sites().forEach(site -> entryMachines.add(world.entries(site)));
     crashes = new int[machines.size()];
     facts = readFacts();
     arrivals = Arrivals.draw(world, streams);
     results = new RequestResult[arrivals.size()];
+    unmeasured = (int) arrivals.stream().filter(item -> item.nanos() < 0).count();
     hops = nextHops == null ? null : new HopNetwork(this, nextHops, streams.of("next hops", 0));
+    if (hops == null) {
+      new DirectGossipPaths(this).carryGossip();
+    }
+    fabric =
+        new Fabric(simulation.time(), simulation.queue(), hops == null ? links : hops, this::node);
+    simulation.onEvent(
+        (observer, event) -> {
+          if (event instanceof SwimEvent.Died died) {
+            MeshNode node = node(observer.id());
+            simulation.after(Duration.ZERO, () -> node.onDeath(died.id()));
+          }
+        });
+  }
+
+  /**
+   * Returns a run without nodes, for an experiment that starts them, sends requests and advances
+   * the time itself. The scenario's workload and timeline are not played.
+   *
+   * @param onMoved is told each move that placement has completed
+   */
+  public static MeshRun open(MeshWorld world, long seed, BiConsumer<MeshNode, Move> onMoved) {
+    MeshRun run = new MeshRun(world, seed, MeshChoices.BUILT_IN, null);
+    run.onMoved = onMoved;
+    return run;
+  }
+
+  /** Returns the clock and the gossip of the run. */
+  public Simulation simulation() {
+    return simulation;
+  }
+
+  /** Returns the running nodes, in the order of their machines. */
+  public List<MeshNode> nodes() {
+    return nodes.values().stream().filter(MeshNode::isRunning).toList();
+  }
+
+  /** Starts a machine with an empty disk, which joins through the first nodes that are running. */
+  public void join(Machine machine) {
+    MeshNode node = create(machine, nodes().stream().limit(SEEDS).map(seed -> seed.machine));
+    nodes.put(machine.number(), node);
+    node.start();
+  }
+
+  /** Sends one request to a node now, from a client at its site. */
+  public void send(MeshNode entry, String model, Consumer<RequestResult> ended) {
+    long nanos = simulation.nowNanos() - world.warmUp().toNanos();
+    Arrivals.Item item = Arrivals.drawRun(world, nanos, entry.machine.site(), model, 0, works);
+    new MeshClient(this, -1, item, entry, ended).send();
+  }
+
+  /** Cuts the links between two groups of sites, until the returned action runs. */
+  public Runnable cut(List<Location> sites, List<Location> others) {
+    MeshWiring.Fault fault = new MeshWiring.Fault(new BitSet(), new BitSet(), 1);
+    sites.forEach(site -> fault.sites().set(site.number()));
+    others.forEach(site -> fault.others().set(site.number()));
+    begin(fault);
+    return () -> wiring.end(fault);
+  }
+
+  /** True if the link between the sites of two nodes is up. */
+  public boolean isLinked(MeshNode one, MeshNode other) {
+    return wiring.loss(one.site(), other.site()) < 1;
+  }
+
+  void begin(MeshWiring.Fault fault) {
+    wiring.begin(fault);
+    onChange();
+  }
+
+  /** Lets the messages meet a change of the links, or a crash. */
+  private void onChange() {
+    links.onChange();
+    if (hops != null) {
+      hops.onChange();
+    }
   }
 
   /**
@@ -136,40 +257,35 @@ public final class MeshRun {
     advanceTo(world.scenario().warmUp().toNanos(), report);
     scheduleArrival(0);
     advanceTo(startNanos, report);
-    links.resetCounts();
+    wiring.resetCounts();
     computeCost = 0;
-    MeshTimeline.schedule(this);
+    timeline.schedule(this);
+    history.sampleQueues(this);
     advanceTo(endNanos, report);
     while (ended < results.length) {
       simulation.run(STEP);
     }
     List<RequestResult> measured =
         Stream.of(results).filter(result -> result.arrivedNanos() >= 0).toList();
-    return new MeshResult(measured, linkTotals(), computeCost, simulation.events());
+    return new MeshResult(
+        measured, linkTotals(), computeCost, simulation.events(), history.history());
   }
 
   private void renewReports() {
-    nodes.forEach(MeshNode::renewReports);
+    nodes.values().forEach(MeshNode::renewReports);
     simulation.after(world.scenario().loadAge(), this::renewReports);
   }
 
   private void startMesh() {
-    machines.forEach(machine -> nodes.add(create(machine)));
-    nodes.forEach(MeshNode::start);
-    simulation.onEvent(
-        (observer, event) -> {
-          if (event instanceof SwimEvent.Died died) {
-            MeshNode node = node(observer.id());
-            simulation.after(Duration.ZERO, () -> node.onDeath(died.id()));
-          }
-        });
+    machines.forEach(
+        machine -> nodes.put(machine.number(), create(machine, seedsOf(machine.site()))));
+    nodes.values().forEach(MeshNode::start);
     world.modelNames().forEach(this::push);
-    world.layout().sites().forEach(site -> entryMachines.add(world.entries(site)));
   }
 
-  private MeshNode create(Machine machine) {
+  private MeshNode create(Machine machine, Stream<Machine> known) {
     List<Endpoint> seeds =
-        seedsOf(machine.site())
+        known
             .filter(seed -> !seed.equals(machine))
             .map(seed -> Simulation.endpointOf(seed.host()))
             .toList();
@@ -180,7 +296,7 @@ public final class MeshRun {
   private Stream<Machine> seedsOf(Location site) {
     return world.scenario().graph() == null
         ? machines.stream().limit(SEEDS)
-        : Stream.concat(Stream.of(site), links.neighbours(site).stream())
+        : Stream.concat(Stream.of(site), wiring.neighbours(site).stream())
             .map(near -> world.layout().machinesOf(near).get(0));
   }
 
@@ -196,7 +312,7 @@ public final class MeshRun {
    */
   private void push(String model) {
     List<String> holders = world.model(model).holders();
-    MeshNode first = nodes.get(0);
+    MeshNode first = node(machines.get(0));
     if (holders.isEmpty() && first.policy.rule(model).filter(r -> !r.protects()).isPresent()) {
       first.models.store(List.of(model));
       return;
@@ -224,7 +340,7 @@ public final class MeshRun {
 
   private double pricePerHour() {
     return facts.stream().mapToDouble(SiteFacts::pricePerHour).sum()
-        + nodes.stream()
+        + nodes.values().stream()
             .filter(node -> node.isRunning() && node.models.loaded() > 0)
             .mapToDouble(node -> node.machine.site().tier().pricePerHour())
             .sum();
@@ -233,12 +349,12 @@ public final class MeshRun {
   private void scheduleArrival(int number) {
     if (number < arrivals.size()) {
       long nanos = world.warmUp().toNanos() + arrivals.get(number).nanos();
-      simulation.queue().at(nanos, () -> send(number));
+      simulation.queue().at(nanos, () -> sendArrival(number));
     }
   }
 
   /** Sends a request to a random node of its entry site, and to a running one if there is any. */
-  private void send(int number) {
+  private void sendArrival(int number) {
     Arrivals.Item item = arrivals.get(number);
     List<Machine> candidates = entryMachines.get(item.site().number());
     int drawn = entries.nextInt(candidates.size());
@@ -251,7 +367,15 @@ public final class MeshRun {
           results[number] = result;
           ended++;
         };
-    new MeshClient(this, item, entry, keep).send();
+    MeshClient client = new MeshClient(this, number - unmeasured, item, entry, keep);
+    // An attempt that lost to a faster one may cross its links after the request has ended.
+    client.cargo.watchBytes(
+        total -> {
+          if (results[number] != null) {
+            results[number] = results[number].withBytes(total);
+          }
+        });
+    client.send();
     scheduleArrival(number + 1);
   }
 
@@ -260,7 +384,7 @@ public final class MeshRun {
     for (Location from : world.layout().sites()) {
       for (Location to : world.layout().sites()) {
         double price = link(from, to).pricePerGb();
-        LinkTotal total = links.total(from, to, price > 0 ? price : from.tier().pricePerGb());
+        LinkTotal total = wiring.total(from, to, price > 0 ? price : from.tier().pricePerGb());
         if (total.bytes() > 0) {
           totals.add(total);
         }
@@ -269,10 +393,12 @@ public final class MeshRun {
     return List.copyOf(totals);
   }
 
-  void crash(Machine machine) {
+  /** Stops a machine without notice. */
+  public void crash(Machine machine) {
     if (crashes[machine.number()]++ == 0) {
       node(machine).crash();
       transfers.values().forEach(model -> model.onCrash(node(machine).id()));
+      onChange();
     }
   }
 
@@ -282,8 +408,8 @@ public final class MeshRun {
       return;
     }
     SimModels before = node(machine).models;
-    MeshNode node = create(machine);
-    nodes.set(machine.number(), node);
+    MeshNode node = create(machine, seedsOf(machine.site()));
+    nodes.put(machine.number(), node);
     node.start();
     node.models.store(before.resident().stream().map(Residency::model).toList());
     for (Residency held : before.resident()) {
@@ -300,7 +426,7 @@ public final class MeshRun {
   }
 
   MeshNode node(Machine machine) {
-    return nodes.get(machine.number());
+    return Objects.requireNonNull(nodes.get(machine.number()));
   }
 
   MeshNode node(NodeId id) {
@@ -319,7 +445,7 @@ public final class MeshRun {
   private List<SiteFacts> readFacts() {
     SimulatedPolicy policy = world.inputs().policy();
     return world.layout().sites().stream()
-        .map(site -> policy.site(site.name(), timeOfDay(), to -> links.exchangedBytes(site, to)))
+        .map(site -> policy.site(site.name(), timeOfDay(), to -> wiring.exchangedBytes(site, to)))
         .toList();
   }
 
@@ -335,7 +461,7 @@ public final class MeshRun {
 
   Map<String, LinkState> avoidedLinks(Location site) {
     SimulatedPolicy policy = world.inputs().policy();
-    return policy.avoidedLinks(site.name(), timeOfDay(), to -> links.exchangedBytes(site, to));
+    return policy.avoidedLinks(site.name(), timeOfDay(), to -> wiring.exchangedBytes(site, to));
   }
 
   /** Returns the avoided links of the sites that have any. All nodes share each second's result. */

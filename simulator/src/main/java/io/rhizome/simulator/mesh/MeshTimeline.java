@@ -1,37 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
-import io.rhizome.simulator.mesh.MeshLayout.Location;
+import io.rhizome.simulator.graph.Graph;
+import io.rhizome.simulator.graph.Link;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
 import io.rhizome.simulator.scenario.MeshEvent;
+import io.rhizome.text.Excerpt;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Resolves the steps of a timeline, and schedules them in a run. */
 final class MeshTimeline {
-  private MeshTimeline() {}
+  private final MeshWorld world;
+  private final MeshLayout layout;
+
+  /**
+   * The graph on which faults must have a link; null if it is not known yet, or if there is none.
+   */
+  private final @Nullable Graph graph;
 
   /** The start and the end of a step. */
   private record Effect(Consumer<MeshRun> begin, Consumer<MeshRun> end) {}
 
-  /** Throws {@link IllegalArgumentException} for a step that is too late or has unknown names. */
-  static void check(MeshWorld world) {
-    List<MeshEvent> steps = world.scenario().timeline();
-    for (int i = 0; i < steps.size(); i++) {
-      String field = "timeline[" + i + "]";
-      if (steps.get(i).at().compareTo(world.duration()) > 0) {
-        throw new IllegalArgumentException(
-            field + ".at: the scenario ends before this step; raise duration, or lower at");
-      }
-      var unused = effect(world, field, steps.get(i));
+  MeshTimeline(MeshWorld world, @Nullable Graph graph) {
+    this.world = world;
+    this.layout = world.layout();
+    this.graph = graph;
+  }
+
+  /**
+   * Throws {@link IllegalArgumentException} for a step that is too late, has unknown names, or
+   * would have no effect.
+   */
+  void check() {
+    for (int i = 0; i < world.scenario().timeline().size(); i++) {
+      var unused = effect(i);
     }
   }
 
   /** Schedules all steps, from now. */
-  static void schedule(MeshRun run) {
-    for (MeshEvent step : run.world.scenario().timeline()) {
-      Effect effect = effect(run.world, "timeline", step);
+  void schedule(MeshRun run) {
+    List<MeshEvent> steps = world.scenario().timeline();
+    for (int i = 0; i < steps.size(); i++) {
+      MeshEvent step = steps.get(i);
+      Effect effect = effect(i);
       run.simulation.after(step.at(), () -> effect.begin().accept(run));
       if (step.lasts() != null) {
         run.simulation.after(step.at().plus(step.lasts()), () -> effect.end().accept(run));
@@ -39,8 +54,13 @@ final class MeshTimeline {
     }
   }
 
-  private static Effect effect(MeshWorld world, String field, MeshEvent step) {
-    MeshLayout layout = world.layout();
+  private Effect effect(int number) {
+    MeshEvent step = world.scenario().timeline().get(number);
+    String field = "timeline[" + number + "]";
+    if (step.at().compareTo(world.duration()) > 0) {
+      throw new IllegalArgumentException(
+          field + ".at: the scenario ends before this step; raise duration, or lower at");
+    }
     if (!step.crash().isEmpty()) {
       List<Machine> machines = layout.selectMachines(field + ".crash", step.crash());
       return new Effect(run -> machines.forEach(run::crash), run -> machines.forEach(run::restart));
@@ -48,49 +68,85 @@ final class MeshTimeline {
     MeshEvent.ModelLoad load = step.load();
     if (load != null) {
       var unused = world.model(field + ".load.model", load.model());
-      List<Machine> machines = layout.selectMachines(field + ".load.on", load.on());
+      List<Machine> machines = layout.selectWorkers(field + ".load.on", load.on());
       return new Effect(
           run -> machines.forEach(machine -> run.node(machine).loadByHand(load.model())),
           run -> {});
     }
     MeshEvent.Delay slowed = step.delay();
     if (slowed != null) {
-      MeshLinks.Delay delay =
-          new MeshLinks.Delay(
-              numbers(
-                  slowed.from().isEmpty()
-                      ? layout.sites()
-                      : layout.selectSites(field + ".delay.from", slowed.from())),
-              numbers(
-                  slowed.to().isEmpty()
-                      ? layout.sites()
-                      : layout.selectSites(field + ".delay.to", slowed.to())),
+      String at = field + ".delay";
+      MeshWiring.Delay delay =
+          new MeshWiring.Delay(
+              sites(at + ".from", slowed.from()),
+              sites(at + ".to", slowed.to()),
               slowed.by().toNanos());
-      return new Effect(run -> run.links.beginDelay(delay), run -> run.links.endDelay(delay));
+      requireLinks(at, step, slowed.from(), slowed.to());
+      return new Effect(run -> run.wiring.begin(delay), run -> run.wiring.end(delay));
     }
-    MeshLinks.Fault fault = fault(layout, field, step);
-    return new Effect(run -> run.links.begin(fault), run -> run.links.end(fault));
+    MeshWiring.Fault fault = fault(field, step);
+    return new Effect(run -> run.begin(fault), run -> run.wiring.end(fault));
   }
 
-  private static MeshLinks.Fault fault(MeshLayout layout, String field, MeshEvent step) {
-    if (!step.cut().isEmpty()) {
-      return new MeshLinks.Fault(
-          numbers(layout.selectSites(field + ".cut", step.cut().subList(0, 1))),
-          numbers(layout.selectSites(field + ".cut", step.cut().subList(1, 2))),
-          1);
-    }
+  private MeshWiring.Fault fault(String field, MeshEvent step) {
     MeshEvent.PacketLoss loss = step.loss();
-    List<Location> sites =
-        loss == null
-            ? layout.selectSites(field + ".isolate", step.isolate())
-            : layout.selectSites(field + ".loss.sites", loss.sites());
-    return new MeshLinks.Fault(
-        numbers(sites), numbers(layout.sites()), loss == null ? 1 : loss.share().value());
+    boolean cut = !step.cut().isEmpty();
+    String at = field + (cut ? ".cut" : loss == null ? ".isolate" : ".loss.sites");
+    List<String> ends =
+        cut ? step.cut().subList(0, 1) : loss == null ? step.isolate() : loss.sites();
+    List<String> others = cut ? step.cut().subList(1, 2) : List.of();
+    MeshWiring.Fault fault =
+        new MeshWiring.Fault(
+            sites(at, ends), sites(at, others), loss == null ? 1 : loss.share().value());
+    requireLinks(at, step, ends, others);
+    return fault;
   }
 
-  private static BitSet numbers(List<Location> sites) {
+  /** Returns the numbers of the sites that names stand for. No name stands for all. */
+  private BitSet sites(String field, List<String> names) {
     BitSet numbers = new BitSet();
-    sites.forEach(site -> numbers.set(site.number()));
+    (names.isEmpty() ? layout.sites() : layout.selectSites(field, names))
+        .forEach(site -> numbers.set(site.number()));
     return numbers;
+  }
+
+  /** Checks that each name at either end has a link to the other end while the step lasts. */
+  private void requireLinks(String field, MeshEvent step, List<String> ends, List<String> others) {
+    ends.forEach(name -> requireLink(field, step, name, others));
+    others.forEach(name -> requireLink(field, step, name, ends));
+  }
+
+  private void requireLink(String field, MeshEvent step, String name, List<String> others) {
+    BitSet own = sites(field, List.of(name));
+    BitSet far = sites(field, others);
+    String ends =
+        "%s has no link to %s"
+            .formatted(
+                Excerpt.of(name),
+                others.isEmpty()
+                    ? "another site"
+                    : others.stream().map(Excerpt::of).collect(Collectors.joining(" or ")));
+    if (own.cardinality() == 1 && own.equals(far)) {
+      throw new IllegalArgumentException(
+          "%s: %s; faults apply between sites, so name two, or use crash".formatted(field, ends));
+    }
+    if (graph == null) {
+      return;
+    }
+    MeshWiring.Fault pairs = new MeshWiring.Fault(own, far, 1);
+    List<Link> links =
+        graph.links().stream().filter(link -> pairs.affects(link.one(), link.other())).toList();
+    if (links.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s: %s; name two neighbours, or add the link to the graph".formatted(field, ends));
+    }
+    long fromNanos = step.at().toNanos();
+    long untilNanos = step.lasts() == null ? Long.MAX_VALUE : fromNanos + step.lasts().toNanos();
+    if (links.stream()
+        .noneMatch(link -> link.fromNanos() < untilNanos && fromNanos < link.untilNanos())) {
+      throw new IllegalArgumentException(
+          "%s: %s while this step lasts; change at or lasts, or remove the step"
+              .formatted(field, ends));
+    }
   }
 }

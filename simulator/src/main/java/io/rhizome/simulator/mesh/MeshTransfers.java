@@ -4,6 +4,7 @@ package io.rhizome.simulator.mesh;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.simulator.Simulation;
+import io.rhizome.simulator.link.Traffic;
 import io.rhizome.simulator.mesh.MeshLayout.Machine;
 import io.rhizome.simulator.swarm.SwarmMember;
 import io.rhizome.store.Chunk;
@@ -99,8 +100,7 @@ final class MeshTransfers implements SwarmMember.Swarm {
   @Override
   public void send(SwarmMember from, SwarmMember to, int payloadBytes, Runnable arrive) {
     int bytes = payloadBytes == 0 ? index.chunks().size() / 4 : payloadBytes;
-    run.node(from.id())
-        .send(to.id(), mayPass(from), MeshPath.Message.of(MeshLinks.Traffic.MODEL, bytes, arrive));
+    run.node(from.id()).send(to.id(), mayPass(from), Traffic.MODEL, bytes, arrive);
   }
 
   @Override

@@ -37,21 +37,36 @@ public final class MeshWorld {
    * @throws IllegalArgumentException with a message that starts with the field
    */
   public MeshWorld(MeshScenario scenario, MeshInputs inputs) {
+    this(scenario, inputs, ModelSetup.MAX_MODELS);
+  }
+
+  /** Allows more models than one node stores, for an experiment that spreads them itself. */
+  public MeshWorld(MeshScenario scenario, MeshInputs inputs, int maxModels) {
     this.scenario = scenario;
     this.inputs = inputs;
+    GraphChecks.check(scenario, inputs);
     this.layout = new MeshLayout(scenario, inputs, graph(0).names());
     Set<String> withTokens =
         inputs.trace().stream()
             .filter(RecordedRequest::hasTokens)
             .map(RecordedRequest::model)
             .collect(Collectors.toCollection(TreeSet::new));
-    for (ModelSetup model : scenario.models().isEmpty() ? modelsOfTrace() : scenario.models()) {
+    List<ModelSetup> setups = scenario.models().isEmpty() ? modelsOfTrace() : scenario.models();
+    for (int i = 0; i < setups.size(); i++) {
+      ModelSetup model = setups.get(i);
       boolean traced =
           withTokens.contains("") || model.names().stream().anyMatch(withTokens::contains);
-      add(traced && model.lacksTimes() ? model.withEngine() : model);
+      add("models[" + i + "]", traced && model.lacksTimes() ? model.withEngine() : model);
+    }
+    if (models.size() > maxModels) {
+      throw new IllegalArgumentException(
+          "models: there are more than %d; use fewer".formatted(maxModels));
     }
     Arrivals.check(this);
-    MeshTimeline.check(this);
+    GraphSetup graph = scenario.graph();
+    // Each run checks the faults on its own graph, if the seed draws that.
+    new MeshTimeline(this, graph == null || graph.isRandom() ? null : graph(0)).check();
+    inputs.policy().checkNames(layout.siteNames(), modelNames());
   }
 
   private List<ModelSetup> modelsOfTrace() {
@@ -65,16 +80,12 @@ public final class MeshWorld {
     return found.isEmpty() ? List.of(ModelSetup.named("model")) : found;
   }
 
-  private void add(ModelSetup model) {
-    var unused = layout.selectMachines("models", model.holders());
+  private void add(String field, ModelSetup model) {
+    var unused = layout.selectWorkers(field + ".holders", model.holders());
     for (String name : model.names()) {
       if (models.put(name, model) != null) {
-        throw new IllegalArgumentException("models: '" + name + "' appears twice; rename one");
+        throw new IllegalArgumentException(field + ": '" + name + "' appears twice; rename one");
       }
-    }
-    if (models.size() > ModelSetup.MAX_MODELS) {
-      throw new IllegalArgumentException(
-          "models: there are more than %d; use fewer".formatted(ModelSetup.MAX_MODELS));
     }
   }
 

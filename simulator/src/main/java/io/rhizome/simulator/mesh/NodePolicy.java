@@ -13,10 +13,13 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementView;
+import io.rhizome.simulator.request.NodePaths;
+import io.rhizome.simulator.request.RequestNode;
 import java.time.LocalTime;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The routers and rules of one simulated node. Not thread-safe. */
 public interface NodePolicy extends PlacementPolicy {
@@ -32,9 +35,6 @@ public interface NodePolicy extends PlacementPolicy {
     List<Residency> resident();
   }
 
-  /** The bounds that Routes put on a request. */
-  record Limits(boolean repeatable, long timeoutNanos, int maxAttempts) {}
-
   /** Returns the router of a request; {@code engine} is true for a language model. */
   Router router(Request request, boolean engine);
 
@@ -42,13 +42,13 @@ public interface NodePolicy extends PlacementPolicy {
   List<Router> routers(boolean engine);
 
   /** Returns the bounds on a request. */
-  Limits limits(Request request);
+  RequestNode.Limits limits(Request request);
 
   /** Returns the view that routers get. */
   ClusterView view(Peers peers, Supplier<Load> ownLoad, Request request);
 
-  /** Returns the paths to peers. */
-  NodePaths paths();
+  /** Returns the paths to peers; null if the node sends all messages directly. */
+  @Nullable NodePaths paths();
 
   /** True if the files of a model may pass a relay. */
   boolean mayRelayFiles(String model, NodeId relay);

@@ -38,6 +38,18 @@ public interface SimulatedPolicy {
    */
   void check(Routers routers);
 
+  /**
+   * Checks that each document applies to one of the scenario's sites or models.
+   *
+   * @throws IllegalArgumentException naming the file and the line
+   */
+  void checkNames(List<String> sites, List<String> models);
+
+  /** True if placement rules may appear later, so that nodes must run placement without any. */
+  default boolean changes() {
+    return false;
+  }
+
   /** Creates the routing and placement rules of a node that starts. */
   NodePolicy open(Routers routers, NodePolicy.Host host);
 }

@@ -8,7 +8,7 @@
  * the other parts of the simulator; opens no files.
  *
  * <p>A scenario: {@code MeshFiles} -> {@code MeshWorld} -> {@code MeshRun} -> {@code MeshClient} ->
- * {@code MeshRequest} -> {@code DispatchDriver}; policy comes through {@code DocumentReader} ->
+ * {@code SimRequest} -> {@code DispatchDriver}; policy comes through {@code DocumentReader} ->
  * {@code DaemonRules}.
  */
 @NullMarked

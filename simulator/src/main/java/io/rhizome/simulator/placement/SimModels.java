@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +34,6 @@ public final class SimModels {
 
   /** The maximum number of versions in a node's store. Gossip enforces its own limit of 512. */
   static final int MAX_STORED = 256;
-
-  /** The costs of each model in the placement experiments. */
-  public static final Costs COSTS = new Costs(PROFILE, 500_000_000, 100_000_000);
 
   private static final String DIGEST = "1".repeat(64);
 
@@ -57,12 +53,8 @@ public final class SimModels {
     long usedNanos;
   }
 
-  /**
-   * The needs of a model.
-   *
-   * @param fetchNanos the time to get the files, if {@link #change} finds none
-   */
-  public record Costs(ModelProfile profile, long fetchNanos, long loadNanos) {}
+  /** The needs of a model. */
+  public record Costs(ModelProfile profile, long loadNanos) {}
 
   /** Creates an empty store. A node without cores has no engine. */
   public SimModels(
@@ -119,6 +111,11 @@ public final class SimModels {
     return pinned.contains(model);
   }
 
+  /** True if the store cannot take another model. */
+  public boolean isFull() {
+    return copies.size() >= MAX_STORED;
+  }
+
   /** Puts files on the disk without serving them. */
   public void store(List<String> models) {
     models.forEach(model -> copies.put(model, new Copy()));
@@ -160,38 +157,24 @@ public final class SimModels {
   }
 
   /**
-   * Queues an operation that moves a copy to the given state.
+   * Queues an operation that moves a stored copy to the given state.
    *
-   * @param sourceReachable checked at the end of a fetch
    * @param ended called with the error, or with null on success
    */
-  public void change(
-      String model,
-      Residency.State state,
-      BooleanSupplier sourceReachable,
-      Consumer<@Nullable String> ended) {
+  public void change(String model, Residency.State state, Consumer<@Nullable String> ended) {
     long now = simulation.nowNanos();
     busyUntilNanos =
         Math.max(now, busyUntilNanos)
-            + (has(model) ? 0 : costs.apply(model).fetchNanos())
             + (state == Residency.State.READY ? costs.apply(model).loadNanos() : 0);
     simulation.after(
-        Duration.ofNanos(busyUntilNanos - now),
-        () -> ended.accept(finish(model, state, sourceReachable)));
+        Duration.ofNanos(busyUntilNanos - now), () -> ended.accept(finish(model, state)));
   }
 
-  private @Nullable String finish(
-      String model, Residency.State state, BooleanSupplier sourceReachable) {
-    if (!has(model) && copies.size() >= MAX_STORED) {
-      return "the store is full";
-    }
-    if (!has(model) && !sourceReachable.getAsBoolean()) {
-      return "no holder is reachable";
-    }
+  private @Nullable String finish(String model, Residency.State state) {
     if (state == Residency.State.READY && !is(model, state) && !makeRoom(model)) {
       return "not enough memory";
     }
-    copies.computeIfAbsent(model, fetched -> new Copy()).state = state;
+    Objects.requireNonNull(copies.get(model)).state = state;
     advertise.accept(resident());
     return null;
   }

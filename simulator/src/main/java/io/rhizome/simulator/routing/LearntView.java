@@ -28,13 +28,13 @@ final class LearntView implements ClusterView {
     this.only = routed.path().only();
     this.node = node;
     this.knowledge = node.mesh.knowledge();
-    this.nowNanos = node.now();
+    this.nowNanos = node.nowNanos();
     this.board = node.mesh.setup().reports().board();
   }
 
   @Override
   public NodeId self() {
-    return node.id;
+    return node.id();
   }
 
   @Override
@@ -44,7 +44,7 @@ final class LearntView implements ClusterView {
 
   @Override
   public Holders holders(String model) {
-    return knowledge.holders(node.number, model);
+    return knowledge.holders(node.site(), model);
   }
 
   @Override
@@ -57,30 +57,32 @@ final class LearntView implements ClusterView {
 
   @Override
   public @Nullable Cost cost(NodeId id, String model) {
-    return id.equals(node.id)
-        ? node.peers.ownCost(nowNanos, model)
-        : node.peers.cost(nowNanos, id, model);
+    return id.equals(node.id())
+        ? node.domain.peers.ownCost(nowNanos, model)
+        : node.domain.peers.cost(nowNanos, id, model);
   }
 
   private Optional<NodeView> read(NodeId id) {
     int number = RoutingMesh.number(id);
-    if (number == node.number) {
+    if (number == node.site()) {
       return Optional.of(
-          withBoard(NodeView.here(id, node.load(), knowledge.place(number, number)), number));
+          withBoard(
+              NodeView.here(id, node.domain.runner.load(), knowledge.place(number, number)),
+              number));
     }
-    boolean visible = (only.isEmpty() || only.contains(id)) && knowledge.uses(node.number, number);
+    boolean visible = (only.isEmpty() || only.contains(id)) && knowledge.uses(node.site(), number);
     return visible ? Optional.of(withBoard(peer(id, number), number)) : Optional.empty();
   }
 
   private NodeView peer(NodeId id, int number) {
-    return node.peers.learnt(
+    return node.domain.peers.learnt(
         nowNanos,
         NodeView.unheard(
             id,
-            knowledge.suspects(node.number, number),
-            knowledge.reachability(node.number, number),
-            node.mesh.setup().rtt().nanos(node.number, number),
-            knowledge.place(node.number, number)));
+            knowledge.suspects(node.site(), number),
+            knowledge.reachability(node.site(), number),
+            node.mesh.setup().rtt().nanos(node.site(), number),
+            knowledge.place(node.site(), number)));
   }
 
   private NodeView withBoard(NodeView learnt, int number) {
@@ -91,8 +93,8 @@ final class LearntView implements ClusterView {
             learnt.reachability(),
             learnt.rttNanos(),
             learnt.transferNanosPerKib(),
-            node.mesh.node(number).reportedLoad(),
-            node.mesh.node(number).reportAgeNanos(),
+            node.mesh.node(number).domain.renewedLoad(),
+            node.mesh.node(number).domain.reportAgeNanos(),
             learnt.outstanding(),
             learnt.place())
         : learnt;
@@ -100,12 +102,14 @@ final class LearntView implements ClusterView {
 
   @Override
   public long retryNanos(NodeId holder, Request request) {
-    return node.peers.retryNanos(nowNanos, holder, request);
+    return node.domain.peers.retryNanos(nowNanos, holder, request);
   }
 
   @Override
   public long modelNanos(NodeId id, String model) {
-    return id.equals(node.id) ? node.peers.ownModelNanos(model) : node.peers.modelNanos(id, model);
+    return id.equals(node.id())
+        ? node.domain.peers.ownModelNanos(model)
+        : node.domain.peers.modelNanos(id, model);
   }
 
   @Override

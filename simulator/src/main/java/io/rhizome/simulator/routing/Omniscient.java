@@ -7,6 +7,7 @@ import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.Router;
+import io.rhizome.simulator.request.Workers;
 import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -61,17 +62,12 @@ public final class Omniscient implements Router {
 
   /** Returns the time until a worker would be free for another request. */
   private static double waitNanos(RoutedNode node, Workers workers) {
-    List<WorkerTask> running = workers.running();
-    int ahead = node.expected.size();
-    if (running.size() + ahead < workers.count()) {
+    if (workers.running() + node.expected.size() < workers.count()) {
       return 0;
     }
-    double[] free = new double[workers.count()];
-    for (int i = 0; i < running.size(); i++) {
-      free[i] = workers.leftNanos(running.get(i));
-    }
+    double[] free = workers.busyNanos();
     Arrays.sort(free);
-    for (WorkerTask job : node.expected) {
+    for (RoutedNode.Expected job : node.expected) {
       put(free, free[0] + job.workNanos / workers.speed());
     }
     return free[0];

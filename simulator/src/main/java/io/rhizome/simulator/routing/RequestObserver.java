@@ -17,10 +17,12 @@ public interface RequestObserver {
   default void onOffered(long nowNanos, int present, int nodes) {}
 
   /** Called when a node receives a request's payload from a peer. */
-  default void onPayload(int node, Request request, ClientRequest call) {}
+  default void onPayload(int node, Request request) {}
 
-  /** Called when a node starts or queues a local attempt. */
-  default void onRun(int node, Request request, ClientRequest call) {}
+  /**
+   * Called when a node starts or queues a local attempt for the client's request of this number.
+   */
+  default void onRun(int node, Request request, long number) {}
 
   /** Called when a node starts loading the model. */
   default void onLoad(int node) {}

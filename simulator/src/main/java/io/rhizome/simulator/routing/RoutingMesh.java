@@ -2,15 +2,20 @@
 package io.rhizome.simulator.routing;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.scheduler.time.VirtualTime;
+import io.rhizome.simulator.link.Links;
+import io.rhizome.simulator.link.Traffic;
+import io.rhizome.simulator.link.Wiring;
+import io.rhizome.simulator.request.Fabric;
+import io.rhizome.simulator.request.NodePath;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /**
  * The nodes, links and clock of a routing simulation. Nodes are numbered from 0.
@@ -27,7 +32,12 @@ public final class RoutingMesh {
   private final RouterSource routers;
   private final RequestObserver observer;
   private final RandomStreams streams;
-  private final SimulatedLinks links;
+  private final Links links;
+  private final Fabric fabric;
+
+  /** The directions that are cut, by {@link #direction}. */
+  private final BitSet cut = new BitSet();
+
   private final RoutedNode[] nodes;
   private final int servers;
 
@@ -51,7 +61,9 @@ public final class RoutingMesh {
     this.routers = routers;
     this.observer = observer;
     this.streams = new RandomStreams(seed);
-    this.links = new SimulatedLinks(time, queue, setup, streams.of("links", 0));
+    Links.Settings settings = new Links.Settings(setup.nodes().size(), setup.jitter(), true);
+    this.links = new Links(time, queue, new RoundTrips(), settings, streams.of("links", 0));
+    this.fabric = new Fabric(time, queue, links, id -> node(number(id)));
     this.servers = (int) setup.nodes().stream().filter(node -> node.workers() > 0).count();
     this.nodes = new RoutedNode[setup.nodes().size()];
     for (int i = 0; i < nodes.length; i++) {
@@ -68,7 +80,7 @@ public final class RoutingMesh {
 
   private void renewReports() {
     for (RoutedNode node : nodes) {
-      node.renewReport();
+      node.domain.renewReport();
     }
     queue.at(time.nowNanos() + setup.reports().ageNanos(), this::renewReports);
   }
@@ -81,15 +93,13 @@ public final class RoutingMesh {
 
   private void disturb(int number, SplittableRandom random) {
     Setup.Spec spec = setup.nodes().get(number);
-    nodes[number].workers.speed(spec.speed() * spec.disturbance().drawFactor(random));
+    nodes[number].workers.setSpeed(spec.speed() * spec.disturbance().drawFactor(random));
     queue.at(time.nowNanos() + spec.disturbance().drawNanos(random), () -> disturb(number, random));
   }
 
   private void tick(int number) {
     RoutedNode node = nodes[number];
-    if (!node.down) {
-      node.runOrDefer(node::tick);
-    }
+    node.execute(() -> node.domain.tick(""));
     queue.at(time.nowNanos() + TICK_NANOS, () -> tick(number));
   }
 
@@ -121,8 +131,8 @@ public final class RoutingMesh {
     return servers;
   }
 
-  VirtualTime time() {
-    return time;
+  Fabric fabric() {
+    return fabric;
   }
 
   /** Returns the event queue. */
@@ -149,37 +159,28 @@ public final class RoutingMesh {
 
   /** Returns true if the node is running. */
   public boolean isUp(int number) {
-    return !nodes[number].down;
+    return nodes[number].isRunning();
   }
 
   /** Submits a client request, which fails immediately if its entry node is down. */
   public void enter(ClientRequest call) {
-    observer.onEntered(call);
-    RoutedNode node = nodes[call.entry()];
-    node.processor.process(() -> begin(node, call));
-  }
-
-  private void begin(RoutedNode node, ClientRequest call) {
-    if (node.down) {
-      observer.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);
-    } else {
-      node.runOrDefer(() -> SimulatedRequest.begin(node, call));
-    }
+    new RoutingClient(nodes[call.entry()], call, observer).send();
   }
 
   /** Kills a node. */
   public void kill(int number) {
-    if (!nodes[number].down) {
+    if (isUp(number)) {
       nodes[number].kill();
+      links.onChange();
     }
   }
 
   /** Restarts a killed node with empty state. Does nothing if the node is running. */
   public void restart(int number) {
-    if (nodes[number].down) {
+    if (!isUp(number)) {
       double speed = nodes[number].workers.speed();
       nodes[number] = started(number);
-      nodes[number].workers.speed(speed);
+      nodes[number].workers.setSpeed(speed);
     }
   }
 
@@ -190,48 +191,35 @@ public final class RoutingMesh {
 
   /** Cuts or restores one direction of a link. */
   public void cut(int from, int to, boolean now) {
-    links.cut(from, to, now);
+    cut.set(direction(from, to), now);
+    links.onChange();
+  }
+
+  private int direction(int from, int to) {
+    return from * nodes.length + to;
   }
 
   /** Announces that a node has loaded the model. Other nodes learn of it after the link delay. */
   void announceLoaded(RoutedNode node) {
-    knowledge.onLoaded(node.number, node.number);
-    for (int i = 0; i < nodes.length; i++) {
-      if (i != node.number) {
-        send(node, i, receiver -> knowledge.onLoaded(receiver.number, node.number), () -> {});
+    knowledge.onLoaded(node.site(), node.site());
+    for (RoutedNode other : nodes) {
+      if (other.site() != node.site()) {
+        NodePath.of(node, List.of(), other.id())
+            .send(Traffic.CONTROL, 0, () -> knowledge.onLoaded(other.site(), node.site()));
       }
     }
   }
 
-  /** Sends a message. If the receiver is down, runs {@code refused} at the sender. */
-  void send(RoutedNode from, int to, Consumer<RoutedNode> arrival, Runnable refused) {
-    from.runOrDefer(
-        () ->
-            links.send(
-                from.number,
-                to,
-                () ->
-                    nodes[to].processor.process(() -> deliver(from, nodes[to], arrival, refused))));
-  }
-
-  private void deliver(
-      RoutedNode from, RoutedNode receiver, Consumer<RoutedNode> arrival, Runnable refused) {
-    if (receiver.down) {
-      reset(receiver, from, refused);
-    } else {
-      receiver.runOrDefer(() -> arrival.accept(receiver));
+  /** Links with the round trips and the loss of the setup, and without a limit on their rate. */
+  private final class RoundTrips implements Wiring {
+    @Override
+    public long delayNanos(int from, int to) {
+      return setup.rtt().nanos(from, to) / 2;
     }
-  }
 
-  /** Delivers a connection reset. */
-  void reset(RoutedNode from, RoutedNode to, Runnable onReset) {
-    links.send(
-        from.number,
-        to.number,
-        () -> {
-          if (!to.down) {
-            to.runOrDefer(onReset);
-          }
-        });
+    @Override
+    public double loss(int from, int to) {
+      return cut.get(direction(from, to)) ? 1 : setup.loss();
+    }
   }
 }

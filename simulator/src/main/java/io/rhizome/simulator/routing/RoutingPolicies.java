@@ -86,7 +86,7 @@ public final class RoutingPolicies {
           "there is no router '%s'; there are %s; for your own, name its jar with --plugin, and list its class in the jar's META-INF/services/%s"
               .formatted(name, String.join(", ", names()), Router.class.getName()));
     }
-    Router unused = routers.create(name, parameters);
+    Hooks.check(routers.create(name, parameters).getClass(), Router.class);
     return () -> routers.create(name, parameters);
   }
 
@@ -105,7 +105,7 @@ public final class RoutingPolicies {
       throw new IllegalArgumentException(
           "'%s' needs a public constructor without arguments".formatted(name), e);
     }
-    Router unused = instantiate(constructor).with(parameters);
+    Hooks.check(instantiate(constructor).with(parameters).getClass(), Router.class);
     return () -> instantiate(constructor).with(parameters);
   }
 

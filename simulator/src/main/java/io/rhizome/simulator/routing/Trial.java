@@ -137,15 +137,15 @@ public record Trial(
     }
 
     @Override
-    public void onPayload(int node, Request request, ClientRequest call) {
-      first.onPayload(node, request, call);
-      second.onPayload(node, request, call);
+    public void onPayload(int node, Request request) {
+      first.onPayload(node, request);
+      second.onPayload(node, request);
     }
 
     @Override
-    public void onRun(int node, Request request, ClientRequest call) {
-      first.onRun(node, request, call);
-      second.onRun(node, request, call);
+    public void onRun(int node, Request request, long number) {
+      first.onRun(node, request, number);
+      second.onRun(node, request, number);
     }
 
     @Override

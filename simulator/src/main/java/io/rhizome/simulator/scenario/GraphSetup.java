@@ -94,6 +94,18 @@ public record GraphSetup(
     return ScenarioTypes.withField(GraphSetup.class, "file", file);
   }
 
+  /** True if each seed draws its own links. */
+  public boolean isRandom() {
+    return shape == Shape.RANDOM || shape == Shape.GEOMETRIC;
+  }
+
+  /** Returns the names of the shape's sites; none if there is no shape. */
+  public List<String> sitesOfShape() {
+    return shape == null
+        ? List.of()
+        : (shape == Shape.IRREGULAR_GRID ? Shapes.irregularGrid() : Shapes.line(sites)).names();
+  }
+
   /**
    * Joins the shape, the files' contents and the listed links. The sites and their order are the
    * same for all draws.

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param duration the time for which requests arrive; null for the trace's length or five minutes
  * @param warmUp the time before the first request, in which nodes meet and models are placed
  * @param loadAge the period in which a node renews the load that it reports; 0 for always current
+ * @param retransmit false if a lost message is dropped, and not sent again
  * @param graph null if all sites reach each other
  * @param places a table of further sites; empty for none
  * @param tiers the machines and uplinks of each tier
@@ -30,6 +31,7 @@ public record MeshScenario(
     Duration warmUp,
     Duration loadAge,
     Latencies latencies,
+    Boolean retransmit,
     @Nullable GraphSetup graph,
     List<SiteSetup> sites,
     String places,
@@ -47,6 +49,7 @@ public record MeshScenario(
     warmUp = SetupFields.pause("warmUp", warmUp, Duration.ofMinutes(1));
     loadAge = SetupFields.loadAge(loadAge);
     latencies = SetupFields.or(latencies, Latencies.inFile(""));
+    retransmit = SetupFields.or(retransmit, true);
     sites = SetupFields.list(sites);
     places = SetupFields.or(places, "");
     tiers = Collections.unmodifiableSortedMap(SetupFields.or(tiers, new TreeMap<>()));

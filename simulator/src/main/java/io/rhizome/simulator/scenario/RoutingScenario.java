@@ -349,6 +349,8 @@ public record RoutingScenario(
       }
     }
     requireRange("regions", totalServers(), MAX_SERVERS, "servers: 10 in each");
+    SetupFields.require(
+        apart == null || regions.size() > 1, "apart needs two regions; add one, or remove apart");
     if (apart == null && regions.size() > 1) {
       throw new IllegalArgumentException("apart is missing; write for example apart: 120ms");
     }

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.scenario;
 
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
 import io.rhizome.text.YamlDocument;
 import io.rhizome.text.YamlRecords;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Parses and validates scenario files. */
 public final class ScenarioReader {
@@ -40,11 +47,28 @@ public final class ScenarioReader {
         return YamlRecords.bind(yaml, ScenarioTypes.MAPPER, RoutingScenario.class);
       }
       case "mesh" -> {
-        return YamlRecords.bind(yaml, ScenarioTypes.MAPPER, MeshScenario.class);
+        MeshScenario scenario = YamlRecords.bind(yaml, ScenarioTypes.MAPPER, MeshScenario.class);
+        requireDistinctLinks(yaml, scenario.graph());
+        return scenario;
       }
       default ->
           throw yaml.refuse(
               "/kind", "kind: unknown kind '%s'; write mesh, routing or gossip".formatted(kind));
+    }
+  }
+
+  private static void requireDistinctLinks(YamlDocument yaml, @Nullable GraphSetup graph) {
+    List<GraphSetup.LinkSetup> links = graph == null ? List.of() : graph.links();
+    Map<Set<String>, Integer> known = new LinkedHashMap<>();
+    for (int i = 0; i < links.size(); i++) {
+      List<String> ends = links.get(i).between();
+      Integer earlier = known.put(new TreeSet<>(ends), i);
+      if (earlier != null) {
+        throw yaml.refuse(
+            "/graph/links/" + i,
+            "graph.links[%d]: the link between %s and %s appears twice, first as graph.links[%d]; a link carries both directions, so remove one"
+                .formatted(i, Excerpt.of(ends.get(0)), Excerpt.of(ends.get(1)), earlier));
+      }
     }
   }
 
@@ -59,18 +83,27 @@ public final class ScenarioReader {
             "timeline[%d].at: the scenario ends before this step; raise duration, or lower at"
                 .formatted(i));
       }
-      for (HostSelector hosts : step.hosts()) {
-        if (hosts.highest() >= scenario.nodes()) {
-          throw yaml.refuse(
-              at,
-              "timeline[%d]: there is no host %s; of %d nodes the last is %s"
-                  .formatted(
-                      i,
-                      scenario.host(hosts.highest()),
-                      scenario.nodes(),
-                      scenario.host(scenario.nodes() - 1)));
-        }
-      }
+      step.hosts().forEach(hosts -> requireHosts(yaml, scenario, at, hosts));
+    }
+    Scenario.Network network = scenario.network();
+    requireHosts(yaml, scenario, "/network/dialOutOnly", network.dialOutOnly());
+    requireHosts(yaml, scenario, "/network/udpBlocked", network.udpBlocked());
+    if (network.slowLinks() != null) {
+      requireHosts(yaml, scenario, "/network/slowLinks/hosts", network.slowLinks().hosts());
+    }
+  }
+
+  private static void requireHosts(
+      YamlDocument yaml, Scenario scenario, String pointer, @Nullable HostSelector hosts) {
+    if (hosts != null && hosts.highest() >= scenario.nodes()) {
+      throw yaml.refuse(
+          pointer,
+          "%s: there is no host %s; of %d nodes the last is %s"
+              .formatted(
+                  YamlDocument.dotted(pointer),
+                  scenario.host(hosts.highest()),
+                  scenario.nodes(),
+                  scenario.host(scenario.nodes() - 1)));
     }
   }
 }

@@ -43,7 +43,7 @@ class ShapesTest {
     graph.addLink("a", "b", 0, 20, Link.Quality.DEFAULT);
     graph.addLink("b", "a", 10, 30, Link.Quality.DEFAULT);
     EventQueue queue = new EventQueue(new VirtualTime());
-    CurrentLinks links = new CurrentLinks(graph.build(), queue, 100);
+    CurrentLinks links = new CurrentLinks(graph.build(), queue, 100, () -> {});
 
     queue.runUntil(125);
     assertThat(links.neighbours(0)).containsExactly(1);

@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Rendezvous;
 import io.rhizome.scheduler.Request;
+import io.rhizome.simulator.request.ColdLoads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -42,7 +43,7 @@ class ColdStartTest {
     }
 
     @Override
-    public void onRun(int node, Request request, ClientRequest call) {
+    public void onRun(int node, Request request, long number) {
       runs.add(node);
     }
 
@@ -198,7 +199,7 @@ class ColdStartTest {
   @Test
   void waitingRequestsAreBoundedAsInTheDaemon() {
     RoutingMesh mesh = mesh("hot_cold", 0);
-    int all = ColdLoad.MAX_WAITING + 10;
+    int all = ColdLoads.MAX_WAITING + 10;
     for (int i = 0; i < all; i++) {
       enter(mesh, i, REQUEST, 2 * SECOND);
     }

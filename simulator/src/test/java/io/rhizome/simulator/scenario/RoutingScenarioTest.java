@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.rhizome.scheduler.Request;
 import io.rhizome.simulator.routing.Antagonist;
-import io.rhizome.simulator.routing.ClientRequest;
 import io.rhizome.simulator.routing.RequestObserver;
 import io.rhizome.simulator.routing.RequestStatistics;
 import io.rhizome.simulator.routing.RoutingPolicies;
@@ -145,8 +144,8 @@ class RoutingScenarioTest {
     RequestObserver runs =
         new RequestObserver() {
           @Override
-          public void onRun(int node, Request request, ClientRequest call) {
-            servers.computeIfAbsent(call.number(), number -> new ArrayList<>()).add(node);
+          public void onRun(int node, Request request, long number) {
+            servers.computeIfAbsent(number, first -> new ArrayList<>()).add(node);
           }
         };
     Trial trial =

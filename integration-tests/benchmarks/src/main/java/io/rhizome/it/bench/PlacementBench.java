@@ -38,8 +38,8 @@ final class PlacementBench extends SimulatedBenchmark {
   public List<String> method() {
     return """
         The shipped gossip, planner, placement protocol, eviction and router under virtual time.
-        20 nodes with 4 cores; a fetch takes 0.5 s, a load 0.1 s, a request 20 ms (exponential).
-        The router knows holders from gossip and sees their true load. Policy reaches all nodes at once.
+        20 nodes with 4 cores; a model has 20 MB, a load takes 0.1 s, a request 20 ms (exponential).
+        They are the nodes of mesh scenarios, with their links, transfers and requests. Policy reaches all nodes at once.
         herd: 50 models on one node's disk; their Placement and a request for each come at once, and
         clients repeat until they are answered. Worst of 20 seeds.
         shift: 1,000 requests a second for 5 models jump to a region 80 ms away. Followed: each model has

@@ -13,6 +13,7 @@ enum Measure {
       "first_token_p99", "_ms", "first token p99", "%.0f", "99th percentile to first token (ms)"),
   CACHED("cached", "_percent", "cached %", "%.1f", "Prompt tokens from the cache (%)"),
   HOPS("hops", "", "hops", "%.2f", "Hops per answered request"),
+  LINKS("links", "", "links", "%.2f", "Links per answered request"),
   TRAFFIC("between_sites", "_mb", "MB", "%.1f", "Traffic between sites (MB)"),
   COST("cost", "", "cost", "%.3f", "Cost of compute and traffic"),
   PROBES("probes", "", "probes", "%.2f", "Load probes per request"),

@@ -36,7 +36,8 @@ final class MeshFigures {
             result.millis(RequestResult::latencyNanos, 0.99),
             hash(result));
     Map<Measure, Double> measures = VariantRun.measuresOf(totals);
-    MeshResult prompts = part(answered.stream().filter(each -> each.inputTokens() > 0).toList());
+    MeshResult prompts =
+        MeshResult.of(answered.stream().filter(each -> each.inputTokens() > 0).toList());
     if (!prompts.requests().isEmpty()) {
       measures.put(Measure.FIRST_TOKEN_P50, prompts.millis(RequestResult::firstTokenNanos, 0.5));
       measures.put(Measure.FIRST_TOKEN_P99, prompts.millis(RequestResult::firstTokenNanos, 0.99));
@@ -47,6 +48,7 @@ final class MeshFigures {
               / mean(prompts.requests(), RequestResult::inputTokens));
     }
     measures.put(Measure.HOPS, mean(answered, RequestResult::hops));
+    measures.put(Measure.LINKS, mean(answered, RequestResult::links));
     measures.put(Measure.TRAFFIC, result.bytes() / 1e6);
     measures.put(Measure.COST, result.cost());
     List<Double> percentiles =
@@ -60,10 +62,6 @@ final class MeshFigures {
     return requests.stream().mapToDouble(value).average().orElse(Double.NaN);
   }
 
-  private static MeshResult part(List<RequestResult> requests) {
-    return new MeshResult(requests, List.of(), 0, 0);
-  }
-
   private static List<VariantRun.Period> course(MeshResult result, Duration duration) {
     long periodNanos = duration.toNanos() / PERIODS + 1;
     Map<Long, List<RequestResult>> byPeriod =
@@ -73,14 +71,21 @@ final class MeshFigures {
                     request -> request.arrivedNanos() / periodNanos,
                     TreeMap::new,
                     Collectors.toList()));
+    long sampleNanos = result.history().periodNanos();
+    Map<Long, Integer> queued = new TreeMap<>();
+    result
+        .history()
+        .queues()
+        .forEach(queue -> queued.merge(queue.nanos() / sampleNanos, queue.length(), Integer::sum));
     List<VariantRun.Period> course = new ArrayList<>();
     for (long i = 0; i < PERIODS; i++) {
-      MeshResult period = part(byPeriod.getOrDefault(i, List.of()));
+      MeshResult period = MeshResult.of(byPeriod.getOrDefault(i, List.of()));
       course.add(
           new VariantRun.Period(
               (i + 0.5) * periodNanos / 1e9,
               100 * period.answeredShare(request -> true),
-              period.millis(RequestResult::latencyNanos, 0.5)));
+              period.millis(RequestResult::latencyNanos, 0.5),
+              queued.getOrDefault(Math.round((i + 0.5) * periodNanos / sampleNanos), 0)));
     }
     return course;
   }

@@ -16,6 +16,7 @@ import io.rhizome.text.InputException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -28,13 +29,16 @@ final class MeshRunner implements Variant.Runner {
   private final Supplier<MeshChoices> choices;
   private final Agent.@Nullable Source agent;
   private final @Nullable LongFunction<NextHopSource> nextHops;
+  private final Consumer<String> warn;
 
   /** A world is large, so each run builds its own from the parts of one that was checked. */
   MeshRunner(
       MeshWorld checked,
       Supplier<MeshChoices> choices,
       Agent.@Nullable Source agent,
-      @Nullable LongFunction<NextHopSource> nextHops) {
+      @Nullable LongFunction<NextHopSource> nextHops,
+      Consumer<String> warn) {
+    this.warn = warn;
     this.scenario = checked.scenario();
     this.inputs = checked.inputs();
     this.choices = choices;
@@ -84,6 +88,11 @@ final class MeshRunner implements Variant.Runner {
                           progress));
       if (hops != null) {
         hops.finish();
+      }
+      if (result.history().omitted() > 0) {
+        warn.accept(
+            "warning: %s with seed %d leaves %d rows out of queues.csv and drops.csv, which end after a million each; shorten the run to get all"
+                .formatted(variant.name(), seed, result.history().omitted()));
       }
       return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
     }

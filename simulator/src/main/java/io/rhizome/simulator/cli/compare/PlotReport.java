@@ -41,6 +41,7 @@ public final class PlotReport {
               .toList());
 
   private final List<PolicySummary> summaries;
+  private final PlotLabels labels;
   private final String field;
   private final SweepAxis sweep;
   private final Map<String, Series> series = new LinkedHashMap<>();
@@ -49,7 +50,8 @@ public final class PlotReport {
   private final Map<String, List<Plot>> sections = new LinkedHashMap<>();
 
   /** Draws the plots. */
-  public PlotReport(List<PolicySummary> summaries) {
+  public PlotReport(List<PolicySummary> summaries, PlotLabels labels) {
+    this.labels = labels;
     this.summaries = summaries;
     field = summaries.get(0).variant.point().keySet().stream().findFirst().orElse("");
     sweep = SweepAxis.of(field, summaries.stream().map(this::value).distinct().toList());
@@ -58,7 +60,7 @@ public final class PlotReport {
         "Comparison", PolicySummary.measures(summaries).stream().map(this::compare).toList());
     int number = 0;
     for (String value : sweep.values().keySet().stream().limit(MAX_DETAILED).toList()) {
-      String condition = field.isEmpty() ? "" : "With " + field + "=" + value;
+      String condition = field.isEmpty() ? "" : "With " + labels.of(field, field) + "=" + value;
       List<Plot> plots =
           details(
               field.isEmpty() ? "" : "-" + ++number,
@@ -84,7 +86,8 @@ public final class PlotReport {
     int[] members = new int[groups.size()];
     for (Variant variant : variants) {
       int index = groups.indexOf(group.apply(variant));
-      series.computeIfAbsent(variant.name(1), name -> new Series(name, index, members[index]++));
+      series.computeIfAbsent(
+          variant.name(1), name -> new Series(labels.of(variant), index, members[index]++));
     }
   }
 
@@ -103,8 +106,8 @@ public final class PlotReport {
             measure.key,
             sweep.numeric() ? Plot.Marks.POINTS : Plot.Marks.BARS,
             sweep.axis(),
-            sweep.title(),
-            measure.title,
+            labels.of(field, sweep.title()),
+            labels.of(measure.key, measure.title),
             logRatio);
     if (measure.isPercent()) {
       plot.limitToPercent();
@@ -149,9 +152,15 @@ public final class PlotReport {
         course(
             "course_p50" + suffix,
             some,
-            Measure.P50.title,
+            labels.of(Measure.P50.key, Measure.P50.title),
             TIME_LOG_RATIO,
-            VariantRun.Period::p50Millis));
+            VariantRun.Period::p50Millis),
+        course(
+            "course_queued" + suffix,
+            some,
+            "Messages and requests in queues",
+            NEVER_LOG,
+            VariantRun.Period::queued));
   }
 
   private static double nines(double percent) {

@@ -2,6 +2,7 @@
 package io.rhizome.simulator.cli.compare;
 
 import io.rhizome.simulator.mesh.LinkTotal;
+import io.rhizome.simulator.mesh.MeshHistory;
 import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.RequestResult;
 import io.rhizome.simulator.routing.Interval;
@@ -27,14 +28,16 @@ import java.util.stream.Stream;
 public final class RunFiles implements Closeable {
   /** The files that a comparison of mesh scenarios writes. */
   static final List<String> OF_MESH =
-      List.of("requests.csv", "links.csv", "runs.csv", "summary.csv");
+      List.of("requests.csv", "links.csv", "queues.csv", "drops.csv", "runs.csv", "summary.csv");
 
   /** The measures that came with release 0.4. They stand last, so that no earlier column moves. */
   private static final List<Measure> MEASURES_AT_END =
       List.of(Measure.CACHED, Measure.PROBES, Measure.IMBALANCE);
 
   private static final List<Measure> MEASURES_BEFORE_HASH =
-      Stream.of(Measure.values()).filter(measure -> !MEASURES_AT_END.contains(measure)).toList();
+      Stream.of(Measure.values())
+          .filter(measure -> !MEASURES_AT_END.contains(measure) && measure != Measure.LINKS)
+          .toList();
 
   private final Path directory;
   private final Map<String, PrintWriter> open = new LinkedHashMap<>();
@@ -56,18 +59,24 @@ public final class RunFiles implements Closeable {
     MEASURES_BEFORE_HASH.forEach(measure -> cells.add(run.get(measure)));
     cells.addAll(List.of(run.hash(), run.replay()));
     MEASURES_AT_END.forEach(measure -> cells.add(run.get(measure)));
-    cells.addAll(List.of(Provenance.release(), Provenance.format(run.variant().inputs())));
+    cells.addAll(
+        List.of(
+            Provenance.release(),
+            Provenance.format(run.variant().inputs()),
+            run.get(Measure.LINKS)));
     String columns =
         "seed,requests,failed,"
             + keys(MEASURES_BEFORE_HASH)
             + ",hash,replay,"
             + keys(MEASURES_AT_END)
-            + ",release,inputs";
+            + ",release,inputs,links";
     write("runs", columns, run.variant(), cells);
     MeshResult details = result.details();
     if (details != null) {
       writeRequests(run.variant(), totals.seed(), details.requests());
       writeLinks(run.variant(), totals.seed(), details.links());
+      writeQueues(run.variant(), totals.seed(), details.history().queues());
+      writeDrops(run.variant(), totals.seed(), details.history().drops());
     }
     flush();
   }
@@ -82,7 +91,7 @@ public final class RunFiles implements Closeable {
     for (RequestResult request : requests) {
       write(
           "requests",
-          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end,relays",
+          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end,relays,path,links,answer_path,drop",
           variant,
           List.of(
               seed,
@@ -98,8 +107,12 @@ public final class RunFiles implements Closeable {
               request.firstTokenNanos() < 0 ? Double.NaN : request.firstTokenNanos() / 1e6,
               request.inputTokens(),
               request.cachedTokens(),
-              request.outcome().name().toLowerCase(Locale.ROOT),
-              String.join(">", request.relays())));
+              request.outcome(),
+              String.join(">", request.relays()),
+              String.join(">", request.path()),
+              request.links(),
+              String.join(">", request.answerPath()),
+              request.drop() == null ? "" : request.drop()));
     }
   }
 
@@ -117,6 +130,48 @@ public final class RunFiles implements Closeable {
               link.modelBytes(),
               link.controlBytes(),
               link.cost()));
+    }
+  }
+
+  private void writeQueues(Variant variant, long seed, List<MeshHistory.QueueLength> queues)
+      throws IOException {
+    String columns = "seed,time_ms,queue,site,to,node,length,bytes";
+    PrintWriter unused = table("queues", columns, variant);
+    for (MeshHistory.QueueLength queue : queues) {
+      write(
+          "queues",
+          columns,
+          variant,
+          List.of(
+              seed,
+              queue.nanos() / 1e6,
+              queue.place(),
+              queue.site(),
+              queue.to(),
+              queue.node(),
+              queue.length(),
+              queue.bytes()));
+    }
+  }
+
+  private void writeDrops(Variant variant, long seed, List<MeshHistory.Drop> drops)
+      throws IOException {
+    String columns = "seed,time_ms,site,to,traffic,bytes,reason,request";
+    PrintWriter unused = table("drops", columns, variant);
+    for (MeshHistory.Drop drop : drops) {
+      write(
+          "drops",
+          columns,
+          variant,
+          List.of(
+              seed,
+              drop.nanos() / 1e6,
+              drop.site(),
+              drop.to(),
+              drop.kind(),
+              drop.bytes(),
+              drop.reason(),
+              drop.request() < 0 ? "" : drop.request()));
     }
   }
 
@@ -171,8 +226,8 @@ public final class RunFiles implements Closeable {
     return Double.isInfinite(value) ? "" : String.format(Locale.ROOT, "%.3f", value);
   }
 
-  private void write(String file, String columns, Variant variant, List<?> values)
-      throws IOException {
+  /** Returns an open file, which gets its header even if it gets no row. */
+  private PrintWriter table(String file, String columns, Variant variant) throws IOException {
     PrintWriter out = open.get(file);
     if (out == null) {
       out = new PrintWriter(Files.newBufferedWriter(csvFile(directory, file)));
@@ -183,8 +238,13 @@ public final class RunFiles implements Closeable {
           variant.point().keySet(),
           List.of(columns.split(",", -1)));
     }
+    return out;
+  }
+
+  private void write(String file, String columns, Variant variant, List<?> values)
+      throws IOException {
     row(
-        out,
+        table(file, columns, variant),
         List.of(variant.scenario(), variant.router(), variant.placement()),
         variant.point().values(),
         values);
@@ -203,6 +263,9 @@ public final class RunFiles implements Closeable {
               .stripTrailingZeros()
               .toPlainString()
           : "";
+    }
+    if (value instanceof Enum<?> constant) {
+      return constant.name().toLowerCase(Locale.ROOT);
     }
     return value instanceof String text ? CsvWriter.text(text) : value.toString();
   }

@@ -21,8 +21,12 @@ record VariantRun(
   static final List<Double> PERCENTS =
       List.of(10.0, 50.0, 75.0, 90.0, 95.0, 97.5, 99.0, 99.5, 99.9);
 
-  /** The requests that arrived around a time. The figures are NaN if there were none. */
-  record Period(double second, double answeredPercent, double p50Millis) {
+  /**
+   * The requests that arrived around a time. Their figures are NaN if there were none.
+   *
+   * @param queued the messages and requests in all queues at the nearest sample
+   */
+  record Period(double second, double answeredPercent, double p50Millis, double queued) {
     boolean hasRequests() {
       return !Double.isNaN(answeredPercent);
     }

@@ -153,14 +153,15 @@ public final class Variants {
     addOption(arguments, "--placement", fullPlacement);
     fields.forEach((path, value) -> addOption(arguments, "--set", path + "=" + value));
     try {
-      AnyScenario scenario = read(file, fields);
+      YamlDocument yaml = edit(file, fields);
+      AnyScenario scenario = ScenarioReader.read(yaml);
       String name = scenarioName(file, scenario);
       Variant.Runner runner;
       String shownRouter = router;
       if (scenario instanceof MeshScenario mesh) {
         requireSpared(MeshFiles.tables(file, mesh));
         MeshWorld world =
-            files.world(file, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields));
+            files.world(file, yaml, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields));
         requireSupplied(router, world.hasEngine(), false);
         shownRouter = nextHop.isEmpty() ? router : (router + " via " + nextHop).strip();
         runner =
@@ -168,7 +169,8 @@ public final class Variants {
                 world,
                 () -> choices.find(agent == null ? fullRouter : "", fullPlacement, warn),
                 agent,
-                nextHops(fullNextHop));
+                nextHops(fullNextHop),
+                warn);
       } else if (scenario instanceof RoutingScenario routing
           && placement.isEmpty()
           && nextHop.isEmpty()
@@ -258,7 +260,7 @@ public final class Variants {
     }
   }
 
-  private AnyScenario read(String file, Map<String, String> fields) {
+  private YamlDocument edit(String file, Map<String, String> fields) {
     YamlDocument yaml =
         YamlDocument.parse(file, Objects.requireNonNull(asked.scenarios().get(file)));
     fields.forEach(
@@ -267,7 +269,7 @@ public final class Variants {
             FieldEdits.setInScenario(yaml.root(), path, value);
           }
         });
-    return ScenarioReader.read(yaml);
+    return yaml;
   }
 
   /** Returns the scenario's name, or its file if another scenario has the same name. */

@@ -10,14 +10,17 @@ import io.rhizome.simulator.mesh.MeshInputs;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.SimulatedPolicy;
 import io.rhizome.simulator.mesh.TraceCoverage;
+import io.rhizome.simulator.mesh.UnknownNameException;
 import io.rhizome.simulator.scenario.Distribution;
 import io.rhizome.simulator.scenario.GraphSetup;
 import io.rhizome.simulator.scenario.MeshScenario;
 import io.rhizome.simulator.scenario.ModelSetup;
+import io.rhizome.simulator.scenario.ScenarioReader;
 import io.rhizome.simulator.scenario.SiteSetup;
 import io.rhizome.simulator.scenario.WorkloadSetup;
 import io.rhizome.text.InputException;
 import io.rhizome.text.TextFiles;
+import io.rhizome.text.YamlDocument;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -55,18 +58,20 @@ public final class MeshFiles {
   }
 
   /**
-   * Reads the files and the policy of one scenario, and checks them against it.
+   * Reads the text, the files and the policy of one mesh scenario, and checks them against it.
    *
    * @param file the scenario's file, to which its paths are relative, or a built-in scenario's name
-   * @throws InputException naming the file and the field
+   * @throws InputException naming the file, the line and the field
    */
-  public static MeshWorld load(String file, MeshScenario scenario, Consumer<String> tell)
-      throws IOException {
-    return new MeshFiles(tell).world(file, scenario, documents(file, scenario));
+  public static MeshWorld load(String file, String text, Consumer<String> tell) throws IOException {
+    YamlDocument yaml = YamlDocument.parse(file, text);
+    MeshScenario scenario = (MeshScenario) ScenarioReader.read(yaml);
+    return new MeshFiles(tell).world(file, yaml, scenario, documents(file, scenario));
   }
 
   /** Like {@link #load}, with documents that the caller may have changed. */
-  public MeshWorld world(String file, MeshScenario scenario, List<SimulatedPolicy.Text> documents)
+  public MeshWorld world(
+      String file, YamlDocument yaml, MeshScenario scenario, List<SimulatedPolicy.Text> documents)
       throws IOException {
     Loaded<List<LatencyMatrix>> latencies = latencies(file, scenario.latencies());
     Loaded<List<RecordedRequest>> trace = trace(file, scenario.workload());
@@ -74,20 +79,42 @@ public final class MeshFiles {
     for (ModelSetup model : scenario.models()) {
       runTimes.put(model.name(), runTimes(file, model.distribution(), model.service()));
     }
+    List<Loaded<Graph>> graphFiles = graphs(file, scenario.graph());
+    Graph.Builder graph = new Graph.Builder();
+    graphFiles.forEach(each -> graph.addAll(each.tell(tell)));
     MeshInputs inputs =
         new MeshInputs(
             latencies == null ? List.of() : latencies.contents(),
-            graph(file, scenario.graph()),
+            graph.build(),
             places(file, scenario.places()),
             trace == null ? List.of() : trace.contents(),
             runTimes,
-            policy(documents));
+            policy(documents),
+            message -> locate(yaml, message));
     MeshWorld world;
     try {
       world = new MeshWorld(scenario, inputs);
+    } catch (InputException e) {
+      throw e;
     } catch (IllegalArgumentException e) {
-      throw new InputException(file + ": " + e.getMessage(), e);
+      String message = String.valueOf(e.getMessage());
+      Stream<Loaded<?>> sources =
+          message.startsWith("workload.trace")
+              ? Stream.ofNullable(trace)
+              : message.startsWith("graph:")
+                  ? graphFiles.stream().map(each -> each)
+                  : Stream.empty();
+      String use =
+          e instanceof UnknownNameException unknown
+              ? sources
+                  .flatMap(each -> each.summary().firstUse(unknown.name()).stream())
+                  .findFirst()
+                  .map(at -> " (first used in " + at + ")")
+                  .orElse("")
+              : "";
+      throw new InputException(locate(yaml, message) + use, e);
     }
+    UnusedFields.check(yaml, world);
     if (latencies != null) {
       describeLatencies(world, latencies.summary().copy());
     }
@@ -95,6 +122,14 @@ public final class MeshFiles {
       describeTrace(world, path(file, scenario.workload().trace()), trace.summary().copy());
     }
     return world;
+  }
+
+  /**
+   * Puts the file and the line before a message that starts with a field, such as {@code a[1].b}.
+   */
+  private static String locate(YamlDocument yaml, String message) {
+    String field = message.split("[:, ]", 2)[0];
+    return yaml.at("/" + field.replace("]", "").replaceAll("[.\\[]", "/")) + message;
   }
 
   private static <T> Loaded<T> once(Map<List<?>, Loaded<T>> known, List<?> key, Reader<T> reader)
@@ -129,30 +164,25 @@ public final class MeshFiles {
             () -> TraceFile.read(path, unit(setup.unit()), setup.columns(), tell));
   }
 
-  private Graph graph(String file, @Nullable GraphSetup setup) throws IOException {
-    if (setup == null) {
-      return Graph.EMPTY;
-    }
-    Graph.Builder graph = new Graph.Builder();
-    if (!setup.file().isEmpty()) {
+  private List<Loaded<Graph>> graphs(String file, @Nullable GraphSetup setup) throws IOException {
+    List<Loaded<Graph>> all = new ArrayList<>();
+    if (setup != null && !setup.file().isEmpty()) {
       Path path = path(file, setup.file());
-      graph.addAll(once(graphs, List.of(path), () -> GraphFile.links(path, tell)).tell(tell));
+      all.add(once(graphs, List.of(path), () -> GraphFile.links(path, tell)));
     }
-    if (!setup.contacts().isEmpty()) {
+    if (setup != null && !setup.contacts().isEmpty()) {
       Path path = path(file, setup.contacts());
-      graph.addAll(
-          once(graphs, List.of(path, "contacts"), () -> GraphFile.contacts(path, tell)).tell(tell));
+      all.add(once(graphs, List.of(path, "contacts"), () -> GraphFile.contacts(path, tell)));
     }
-    if (!setup.positions().isEmpty()) {
+    if (setup != null && !setup.positions().isEmpty()) {
       Path path = path(file, setup.positions());
-      graph.addAll(
+      all.add(
           once(
-                  graphs,
-                  List.of(path, setup.range()),
-                  () -> GraphFile.positions(path, setup.range(), tell))
-              .tell(tell));
+              graphs,
+              List.of(path, setup.range()),
+              () -> GraphFile.positions(path, setup.range(), tell)));
     }
-    return graph.build();
+    return all;
   }
 
   private List<SiteSetup> places(String file, String name) throws IOException {

@@ -2,8 +2,10 @@
 package io.rhizome.simulator.cli.python;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.simulator.agent.Agent;
+import io.rhizome.simulator.hop.LinkScheduler;
 import io.rhizome.simulator.hop.NextHopRouter;
 import io.rhizome.simulator.hop.NextHopRouter.Packet;
 import io.rhizome.simulator.hop.NextHopRouter.Site;
@@ -25,7 +27,7 @@ final class PythonNextHops implements NextHopSource {
 
   @Override
   public NextHopRouter create(RandomGenerator random) {
-    return new Instance(routers++);
+    return child.hasMethod("next_packet") ? new Scheduler(routers++) : new Instance(routers++);
   }
 
   @Override
@@ -38,7 +40,19 @@ final class PythonNextHops implements NextHopSource {
     child.close();
   }
 
-  private final class Instance implements NextHopRouter {
+  private final class Scheduler extends Instance implements LinkScheduler {
+    Scheduler(int number) {
+      super(number);
+    }
+
+    @Override
+    public @Nullable Packet nextPacket(Neighbour neighbour, List<Packet> packets, Site site) {
+      JsonNode position = call("next_packet", null, site, neighbour, packets);
+      return position.isInt() ? packets.get(position.asInt()) : null;
+    }
+  }
+
+  private class Instance implements NextHopRouter {
     private final int number;
 
     Instance(int number) {
@@ -74,8 +88,11 @@ final class PythonNextHops implements NextHopSource {
       JsonNode unused = call("on_advert", null, null, neighbour, advert);
     }
 
-    private JsonNode call(
-        String method, @Nullable Packet packet, @Nullable Site site, Object... rest) {
+    /** Returns a missing value without a message if the class lacks the method. */
+    JsonNode call(String method, @Nullable Packet packet, @Nullable Site site, Object... rest) {
+      if (!child.hasMethod(method)) {
+        return MissingNode.getInstance();
+      }
       ObjectNode message =
           Messages.of("hop")
               .put("router", number)

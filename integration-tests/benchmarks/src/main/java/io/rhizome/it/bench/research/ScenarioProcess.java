@@ -11,8 +11,6 @@ import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.RequestResult;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -68,12 +66,13 @@ public final class ScenarioProcess {
   public static void main(String[] args) throws IOException {
     for (String text : List.of(args).subList(1, args.length)) {
       long began = System.nanoTime();
-      MeshScenario scenario = (MeshScenario) ScenarioReader.read("scenario", text);
-      MeshWorld world = MeshFiles.load("scenario", scenario, System.err::println);
+      MeshWorld world = MeshFiles.load("scenario", text, System.err::println);
       long seed = Long.parseLong(args[0]);
       MeshResult result = MeshRun.run(world, seed);
       Readings readings =
-          scenario.graph() == null ? read(world, result) : GraphReadings.of(world, seed, result);
+          world.scenario().graph() == null
+              ? read(world, result)
+              : GraphReadings.of(world, seed, result);
       double seconds = (System.nanoTime() - began) / 1e9;
       readings.with("speedup", world.duration().toSeconds() / seconds).with("seconds", seconds);
       System.out.println(PREFIX + JSON.writeValueAsString(readings.values()));
@@ -106,6 +105,6 @@ public final class ScenarioProcess {
   }
 
   private static MeshResult select(MeshResult result, Predicate<RequestResult> which) {
-    return new MeshResult(result.requests().stream().filter(which).toList(), List.of(), 0, 0);
+    return MeshResult.of(result.requests().stream().filter(which).toList());
   }
 }

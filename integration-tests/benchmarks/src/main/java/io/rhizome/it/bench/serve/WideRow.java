@@ -9,7 +9,7 @@ import io.rhizome.it.bench.Scale;
 import io.rhizome.scheduler.share.SharePlan;
 import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.scheduler.time.VirtualTime;
-import io.rhizome.simulator.routing.Workers;
+import io.rhizome.simulator.request.Workers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

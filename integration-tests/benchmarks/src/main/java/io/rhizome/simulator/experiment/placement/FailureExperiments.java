@@ -2,6 +2,7 @@
 package io.rhizome.simulator.experiment.placement;
 
 import io.rhizome.simulator.experiment.Reading;
+import io.rhizome.simulator.mesh.MeshNode;
 import java.time.Duration;
 import java.util.List;
 
@@ -11,7 +12,7 @@ import java.util.List;
  */
 final class FailureExperiments {
   static final int MINIMUM = 3;
-  static final List<String> MODELS = SimPlacementMesh.modelNames(20);
+  static final List<String> MODELS = PlacementTrial.modelNames(20);
 
   private static final Duration SAMPLE = Duration.ofMillis(100);
   private static final Duration REPLACEMENT = Duration.ofSeconds(15);
@@ -19,17 +20,17 @@ final class FailureExperiments {
   private FailureExperiments() {}
 
   /** Returns a mesh in which each model has its minimum number of copies. */
-  static SimPlacementMesh placed(long seed, String... regions) {
-    SimPlacementMesh mesh = new SimPlacementMesh(seed, 100, regions);
+  static PlacementTrial placed(long seed, int sites) {
+    PlacementTrial mesh = new PlacementTrial(seed, sites, 100, MODELS);
     mesh.nodes().get(0).models.store(MODELS);
-    mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, MINIMUM, SimPlacementMesh.NODES);
+    mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, MINIMUM, PlacementTrial.NODES);
     mesh.secondsUntilCopies(MODELS, MINIMUM);
     return mesh;
   }
 
   /** Every 15 seconds a random node dies without warning, and an empty one joins. */
   static List<Reading> churn(long seed, Duration duration) {
-    SimPlacementMesh mesh = placed(seed, "eu");
+    PlacementTrial mesh = placed(seed, 1);
     int[] samplesShort = new int[MODELS.size()];
     int longest = 0;
     int withoutCopy = 0;
@@ -37,14 +38,14 @@ final class FailureExperiments {
     int movesBefore = mesh.moves();
     for (long sample = 0; sample < duration.dividedBy(SAMPLE); sample++) {
       if (sample % REPLACEMENT.dividedBy(SAMPLE) == 0) {
-        SimPlacementNode victim = mesh.nodes().get(mesh.random.nextInt(SimPlacementMesh.NODES));
+        MeshNode victim = mesh.nodes().get(mesh.random.nextInt(PlacementTrial.NODES));
         lost += victim.models.loaded();
-        mesh.kill(victim);
-        mesh.start("eu");
+        mesh.run.crash(victim.machine);
+        mesh.startNode();
       }
-      List<SimPlacementNode> nodes = mesh.nodes();
+      List<MeshNode> nodes = mesh.nodes();
       for (int i = 0; i < samplesShort.length; i++) {
-        int copies = SimPlacementMesh.copies(MODELS.get(i), nodes);
+        int copies = PlacementTrial.copies(MODELS.get(i), nodes);
         withoutCopy += copies == 0 ? 1 : 0;
         samplesShort[i] = copies < MINIMUM ? samplesShort[i] + 1 : 0;
         longest = Math.max(longest, samplesShort[i]);
@@ -62,10 +63,10 @@ final class FailureExperiments {
    * number of copies.
    */
   static List<Reading> partition(long seed) {
-    SimPlacementMesh mesh = placed(seed, "eu", "us");
-    List<SimPlacementNode> one = mesh.nodes("eu");
-    List<SimPlacementNode> other = mesh.nodes("us");
-    mesh.simulation.network().partition(hosts(one), hosts(other));
+    PlacementTrial mesh = placed(seed, 2);
+    List<MeshNode> one = mesh.nodes(0);
+    List<MeshNode> other = mesh.nodes(1);
+    Runnable heal = mesh.run.cut(mesh.sites.subList(0, 1), mesh.sites.subList(1, 2));
     double added =
         mesh.secondsUntil(
             "both sides have the minimum",
@@ -73,10 +74,10 @@ final class FailureExperiments {
                 MODELS.stream()
                     .allMatch(
                         model ->
-                            SimPlacementMesh.copies(model, one) >= MINIMUM
-                                && SimPlacementMesh.copies(model, other) >= MINIMUM));
+                            PlacementTrial.copies(model, one) >= MINIMUM
+                                && PlacementTrial.copies(model, other) >= MINIMUM));
     mesh.simulation.run(Duration.ofMinutes(3));
-    mesh.simulation.network().heal();
+    heal.run();
     double surplus = mesh.secondsUntilCopies(MODELS, MINIMUM);
     int moves = mesh.moves();
     mesh.simulation.run(Duration.ofMinutes(2));
@@ -85,9 +86,5 @@ final class FailureExperiments {
         new Reading("surplus_s", surplus),
         new Reading("both_sides_s", added),
         new Reading("moves_at_rest", mesh.moves() - moves));
-  }
-
-  static List<String> hosts(List<SimPlacementNode> nodes) {
-    return nodes.stream().map(node -> node.gossip.host()).toList();
   }
 }

@@ -42,7 +42,7 @@ final class PlanningExperiment implements SiteNetwork {
 
   static List<Reading> run(long seed, int nodes, int models, Meter meter) {
     PlanningExperiment experiment = new PlanningExperiment();
-    List<String> names = SimPlacementMesh.modelNames(models);
+    List<String> names = PlacementTrial.modelNames(models);
     experiment.populate(seed, nodes, names);
     return experiment.measure(names.subList(0, CHANGED_MODELS), meter);
   }

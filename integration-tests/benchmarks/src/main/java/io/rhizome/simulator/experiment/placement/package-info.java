@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The experiments of the benchmark {@code placement}. Gossip, the planner, its protocol, cache
- * eviction and the router are the shipped classes; disks, engines and the transport of reports are
- * modelled. Start reading at {@link io.rhizome.simulator.experiment.placement.PlacementCatalogue}.
+ * The experiments of the benchmark {@code placement}, on the nodes of the simulator's mesh
+ * scenarios. Start reading at {@link io.rhizome.simulator.experiment.placement.PlacementCatalogue}.
  */
 @NullMarked
 package io.rhizome.simulator.experiment.placement;

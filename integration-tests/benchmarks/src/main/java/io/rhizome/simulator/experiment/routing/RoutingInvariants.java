@@ -28,7 +28,7 @@ final class RoutingInvariants implements RequestObserver {
   }
 
   @Override
-  public void onPayload(int node, Request request, ClientRequest call) {
+  public void onPayload(int node, Request request) {
     RouteRules rules = knowledge.rules(request);
     if (rules.checkTransit(knowledge.place(node)) != null) {
       forbidden++;
@@ -41,7 +41,7 @@ final class RoutingInvariants implements RequestObserver {
   }
 
   @Override
-  public void onRun(int node, Request request, ClientRequest call) {
+  public void onRun(int node, Request request, long number) {
     if (knowledge.rules(request).checkRun(knowledge.place(node)) != null) {
       forbidden++;
     }

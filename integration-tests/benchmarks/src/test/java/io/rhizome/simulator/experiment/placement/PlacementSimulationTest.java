@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.simulator.experiment.Reading;
+import io.rhizome.simulator.mesh.MeshLayout.Location;
+import io.rhizome.simulator.mesh.MeshNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,10 +36,10 @@ class PlacementSimulationTest {
 
   @Test
   void cachedModelsSpreadFromTheirFirstNodeAndThenStopMoving() {
-    SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
-    for (String model : SimPlacementMesh.modelNames(100)) {
-      mesh.nodes().get(0).models.change(model, Residency.State.READY, () -> true, error -> {});
-    }
+    List<String> models = PlacementTrial.modelNames(100);
+    PlacementTrial mesh = new PlacementTrial(1, 1, 20, models);
+    mesh.nodes().get(0).models.store(models);
+    models.forEach(model -> mesh.nodes().get(0).bring(model, Residency.State.READY, error -> {}));
     mesh.simulation.run(Duration.ofSeconds(70));
     mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, 0, 5);
     mesh.simulation.run(Duration.ofMinutes(4));
@@ -46,7 +48,9 @@ class PlacementSimulationTest {
 
     assertThat(mesh.moves()).isEqualTo(moves).isLessThan(250);
     var copies =
-        mesh.nodes().stream().mapToInt(node -> node.driver.measure().copies()).summaryStatistics();
+        mesh.nodes().stream()
+            .mapToInt(node -> node.placement.measure().copies())
+            .summaryStatistics();
     assertThat(copies.getSum()).isEqualTo(100);
     assertThat(copies.getMax()).isLessThanOrEqualTo(7);
   }
@@ -60,73 +64,71 @@ class PlacementSimulationTest {
 
   @Test
   void othersActIfOwnersGossipButDoNotAnswer() {
-    SimPlacementMesh mesh = FailureExperiments.placed(1, "eu");
-    mesh.nodes().subList(0, 10).forEach(SimPlacementNode::hang);
+    PlacementTrial mesh = FailureExperiments.placed(1, 1);
+    mesh.nodes().subList(0, 10).forEach(MeshNode::hangPlacement);
     mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, 4, 4);
     assertThat(mesh.secondsUntilCopies(MODELS, 4)).isLessThan(40);
   }
 
   @Test
   void competingOwnersNeverUnloadBelowTheMinimum() {
-    SimPlacementMesh mesh = FailureExperiments.placed(1, "eu", "us");
+    PlacementTrial mesh = FailureExperiments.placed(1, PlacementTrial.NODES);
     mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, MINIMUM, MINIMUM);
     for (int cut = 0; cut < 12; cut++) {
-      List<String> hosts = new ArrayList<>(FailureExperiments.hosts(mesh.nodes()));
-      Collections.shuffle(hosts, mesh.random);
+      List<Location> sites = new ArrayList<>(mesh.sites);
+      Collections.shuffle(sites, mesh.random);
       // In every second cut two nodes still reach both sides, so gossip sees no partition.
-      mesh.simulation
-          .network()
-          .partition(hosts.subList(0, 9), hosts.subList(9 + 2 * (cut % 2), 20));
+      Runnable heal = mesh.run.cut(sites.subList(0, 9), sites.subList(9 + 2 * (cut % 2), 20));
       runAndCheck(mesh);
-      mesh.simulation.network().heal();
+      heal.run();
       runAndCheck(mesh);
     }
     assertThat(mesh.moves()).isGreaterThan(2 * MINIMUM * MODELS.size());
     assertThat(mesh.secondsUntilCopies(MODELS, MINIMUM)).isLessThan(300);
   }
 
-  private static void runAndCheck(SimPlacementMesh mesh) {
+  private static void runAndCheck(PlacementTrial mesh) {
     boolean fellShort =
         mesh.simulation.runUntil(
             Duration.ofSeconds(1 + mesh.random.nextInt(30)),
             () ->
                 MODELS.stream()
-                    .anyMatch(model -> SimPlacementMesh.copies(model, mesh.nodes()) < MINIMUM));
+                    .anyMatch(model -> PlacementTrial.copies(model, mesh.nodes()) < MINIMUM));
     assertThat(fellShort).isFalse();
   }
 
   @Test
   void enforcesTheLimitsOfStoreAndPolicy() {
-    SimPlacementMesh mesh = new SimPlacementMesh(1, 1, "eu");
-    assertThatThrownBy(() -> mesh.nodes().get(0).models.store(SimPlacementMesh.modelNames(257)))
+    PlacementTrial mesh = new PlacementTrial(1, 1, 1, List.of("m"));
+    assertThatThrownBy(() -> mesh.nodes().get(0).models.store(PlacementTrial.modelNames(257)))
         .hasMessageContaining("at most 256");
     assertThatThrownBy(
             () ->
-                SimPlacementMesh.modelNames(10_000)
-                    .forEach(model -> mesh.policy.apply(model, 1, 1)))
+                PlacementTrial.modelNames(10_000).forEach(model -> mesh.policy.apply(model, 1, 1)))
         .hasMessageContaining("at most 10000");
   }
 
   @Test
   void stopsPlacingAModelAfterItCrashesThreeNodesUntilALoadSucceeds() {
-    SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
-    mesh.nodes().get(0).models.change("m", Residency.State.READY, () -> true, error -> {});
+    PlacementTrial mesh = new PlacementTrial(1, 1, 20, List.of("m"));
+    mesh.nodes().get(0).models.store(List.of("m"));
+    mesh.nodes().get(0).bring("m", Residency.State.READY, error -> {});
     mesh.simulation.run(Duration.ofSeconds(1));
     mesh.crashing.add("m");
     mesh.policy.apply("m", 10, 10);
     mesh.simulation.run(Duration.ofMinutes(2));
-    assertThat(mesh.nodes()).hasSize(SimPlacementMesh.NODES - 3);
+    assertThat(mesh.nodes()).hasSize(PlacementTrial.NODES - 3);
 
     // Owners change as the other nodes are replaced.
-    for (SimPlacementNode node : mesh.nodes().subList(1, mesh.nodes().size())) {
-      mesh.kill(node);
-      mesh.start("eu");
+    for (MeshNode node : mesh.nodes().subList(1, mesh.nodes().size())) {
+      mesh.run.crash(node.machine);
+      mesh.startNode();
       mesh.simulation.run(Duration.ofSeconds(10));
     }
-    assertThat(mesh.nodes()).hasSize(SimPlacementMesh.NODES - 3);
+    assertThat(mesh.nodes()).hasSize(PlacementTrial.NODES - 3);
 
     mesh.crashing.clear();
-    mesh.nodes().get(1).models.change("m", Residency.State.READY, () -> true, error -> {});
+    mesh.nodes().get(1).bring("m", Residency.State.READY, error -> {});
     assertThat(mesh.secondsUntilCopies(List.of("m"), 10)).isLessThan(30);
   }
 }

@@ -3,7 +3,6 @@ package io.rhizome.node.cli.local.simulation;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import io.rhizome.node.mesh.link.ClosedLinks;
 import io.rhizome.node.models.placement.LivePlacementPolicy;
 import io.rhizome.node.policy.PolicyStore;
@@ -20,8 +19,9 @@ import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
 import io.rhizome.scheduler.routers.Routers;
-import io.rhizome.simulator.mesh.NodePaths;
 import io.rhizome.simulator.mesh.NodePolicy;
+import io.rhizome.simulator.request.NodePaths;
+import io.rhizome.simulator.request.RequestNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,9 +70,9 @@ final class DaemonRules implements NodePolicy {
   }
 
   @Override
-  public Limits limits(Request request) {
+  public RequestNode.Limits limits(Request request) {
     RouteLimits limits = routing.limits(request);
-    return new Limits(limits.repeatable(), limits.timeoutNanos(), limits.maxAttempts());
+    return new RequestNode.Limits(limits.repeatable(), limits.timeoutNanos(), limits.maxAttempts());
   }
 
   @Override

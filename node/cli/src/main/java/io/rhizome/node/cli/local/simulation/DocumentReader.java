@@ -38,6 +38,6 @@ public final class DocumentReader implements SimulatedPolicy.Reader {
                 .formatted(document.where(), document.key()));
       }
     }
-    return new FixedPolicy(new PolicySnapshot(1, resources));
+    return new FixedPolicy(new PolicySnapshot(1, resources), documents);
   }
 }

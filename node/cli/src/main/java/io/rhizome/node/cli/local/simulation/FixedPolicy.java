@@ -2,7 +2,9 @@
 package io.rhizome.node.cli.local.simulation;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
@@ -11,6 +13,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.resources.Kind;
+import io.rhizome.node.policy.resources.ResourceDocument;
 import io.rhizome.node.policy.resources.RouterSpec;
 import io.rhizome.node.policy.sites.SiteSpecs;
 import io.rhizome.scheduler.LinkState;
@@ -19,7 +22,9 @@ import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.routers.Routers;
 import io.rhizome.simulator.mesh.NodePolicy;
 import io.rhizome.simulator.mesh.SimulatedPolicy;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
+import io.rhizome.text.Suggestions;
 import java.time.LocalTime;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +37,10 @@ final class FixedPolicy implements SimulatedPolicy {
 
   private final PolicySnapshot snapshot;
   private final SiteSpecs terms;
+  private final List<ResourceDocument> documents;
 
-  FixedPolicy(PolicySnapshot snapshot) {
+  FixedPolicy(PolicySnapshot snapshot, List<ResourceDocument> documents) {
+    this.documents = documents;
     this.snapshot = snapshot;
     this.terms = SiteSpecs.of(snapshot);
   }
@@ -60,6 +67,47 @@ final class FixedPolicy implements SimulatedPolicy {
       } catch (JsonProcessingException | IllegalArgumentException e) {
         throw new InputException(route.key() + ": " + e.getMessage(), e);
       }
+    }
+  }
+
+  @Override
+  public void checkNames(List<String> sites, List<String> models) {
+    for (ResourceDocument document : documents) {
+      String kind = document.key().kind();
+      JsonNode spec = spec(document);
+      if (kind.equals(Kind.SITE.text())) {
+        requireMatch(document, "site", spec.path("sites").asText(document.key().name()), sites);
+        spec.path("links")
+            .forEach(link -> requireMatch(document, "site", link.path("to").asText(), sites));
+      } else if (kind.equals(Kind.ROUTE.text())) {
+        requireMatch(document, "model", spec.path("models").asText(), models);
+      } else if (kind.equals(Kind.PLACEMENT.text())) {
+        requireMatch(document, "model", spec.path("model").asText(), models);
+      }
+    }
+  }
+
+  private static JsonNode spec(ResourceDocument document) {
+    try {
+      return JSON.readTree(document.body());
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("the body of a checked document is JSON", e);
+    }
+  }
+
+  private static void requireMatch(
+      ResourceDocument document, String what, String pattern, List<String> names) {
+    if (!Glob.matchesAny(Glob.compile(pattern), names)) {
+      throw new InputException(
+          "%s%s: the scenario has no %s %s; %s"
+              .formatted(
+                  document.where(),
+                  document.key(),
+                  what,
+                  Excerpt.of(pattern),
+                  Suggestions.of(pattern, names)
+                      .map(near -> "did you mean " + Excerpt.of(near) + "?")
+                      .orElse("add it, or remove the document")));
     }
   }
 

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.local.simulation;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.paths.PathFault;
 import io.rhizome.node.mesh.paths.PeerPath;
-import io.rhizome.simulator.mesh.NodePaths;
+import io.rhizome.simulator.request.NodePaths;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

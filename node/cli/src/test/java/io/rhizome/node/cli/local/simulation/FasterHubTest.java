@@ -7,8 +7,6 @@ import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.RequestResult;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -27,8 +25,7 @@ class FasterHubTest {
       """;
 
   private static MeshResult run(String text) throws IOException {
-    MeshScenario scenario = (MeshScenario) ScenarioReader.read("hub.yaml", text);
-    return MeshRun.run(MeshFiles.load("hub.yaml", scenario, note -> {}), 1);
+    return MeshRun.run(MeshFiles.load("hub.yaml", text, note -> {}), 1);
   }
 
   private static double p99(MeshResult result) {

@@ -9,8 +9,6 @@ import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.RequestResult;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,8 +30,8 @@ class GraphRunTest {
         Files.writeString(
             directory.resolve("test.yaml"),
             "kind: mesh\nduration: 1m\nlatencies: {rtt: 20ms, jitter: 0}\n" + yaml);
-    MeshScenario scenario = (MeshScenario) ScenarioReader.read("test.yaml", Files.readString(file));
-    return MeshRun.run(MeshFiles.load(file.toString(), scenario, note -> {}), 1);
+
+    return MeshRun.run(MeshFiles.load(file.toString(), Files.readString(file), note -> {}), 1);
   }
 
   private static List<RequestResult> from(MeshResult result, String site, long afterSeconds) {
@@ -124,6 +122,27 @@ class GraphRunTest {
         .isCloseTo(1_000 + 100 + 20, within(25.0));
   }
 
+  @Test
+  void aSiteThatTheScenarioListsMayJoinAShape() throws IOException {
+    MeshResult result =
+        run(
+            "sites: [gate]\ngraph: {shape: line, sites: 3, links: [{between: [gate, s3]}]}\nmodels: [{name: m, holders: s1}]");
+
+    assertThat(from(result, "gate", 0))
+        .allMatch(r -> r.links() == 3 && r.path().equals(List.of("gate", "s3", "s2", "s1")));
+  }
+
+  @Test
+  void namesTheLinesOfAFileAndOfAStepThatDoNotFit() throws IOException {
+    Files.writeString(directory.resolve("contacts"), "a b 0 10\nb cc 0 99\n");
+
+    assertThatThrownBy(() -> run("sites: [a, b, c]\ngraph: {contacts: contacts}"))
+        .hasMessageContainingAll(
+            "test.yaml:5: graph: nothing declares the site 'cc'", "contacts:2)");
+    assertThatThrownBy(() -> run("graph: {contacts: contacts}\ntimeline: [{at: 20s, cut: [a, b]}]"))
+        .hasMessageContaining("'a' has no link to 'b' while this step lasts");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -135,6 +154,12 @@ class GraphRunTest {
       graph: {shape: line}~sites: [x1] | there is no site in the graph 'x1'
       graph: {shape: line}~workload: {via: s1} | remove workload.via
       graph: absent.csv | no such file
+      graph:~  shape: line~  links: [{between: [s1, s22]}] | test.yaml:6: graph.links[0].between: nothing declares the site 's22'
+      sites: [a, b]~graph: {links: [{between: [a, b]}, {between: [b, c]}]} | test.yaml:5: graph.links[1].between: nothing declares
+      graph:~  links:~  - {between: [a, b]}~  - {between: [b, a]} | test.yaml:7: graph.links[1]: the link between 'b' and 'a' appears twice
+      graph: {shape: line}~timeline:~- {at: 1s, cut: [s1, s3]} | test.yaml:6: timeline[0].cut: 's1' has no link to 's3'
+      graph: {shape: line}~timeline: [{at: 1s, delay: {from: s1, to: [s2, s3], by: 1s}}] | test.yaml:5: timeline[0].delay: 's3' has no link to 's1'
+      graph: {shape: random, neighbours: 0}~timeline: [{at: 1s, isolate: s1}] | test.yaml:5: timeline[0].isolate: 's1' has no link to another site
       """)
   void namesTheFaultOfAGraph(String lines, String message) {
     assertThatThrownBy(() -> run(lines.replace('~', '\n'))).hasMessageContaining(message);

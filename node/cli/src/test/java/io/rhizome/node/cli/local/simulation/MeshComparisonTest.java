@@ -87,7 +87,9 @@ class MeshComparisonTest {
     assertThat(requests.get(0))
         .startsWith("scenario,router,placement,models.m.service,seed,")
         .contains(",node,site,hops,bytes,");
-    assertThat(requests.get(1)).startsWith("'=two <b>,,,5ms,1,0,").endsWith(",answered,");
+    assertThat(requests.get(1))
+        .startsWith("'=two <b>,,,5ms,1,0,")
+        .endsWith(",answered,,near,0,near,");
     assertThat(Files.readAllLines(directory.resolve("runs.csv"))).hasSize(3);
     assertThat(Files.readString(directory.resolve("links.csv"))).contains(",near,far,");
     assertThat(Files.readString(directory.resolve("summary.csv"))).contains(",between_sites_mb,");
@@ -184,6 +186,8 @@ class MeshComparisonTest {
         "--placement mine|there is no placement rule 'mine'",
         "--plugin absent.jar|absent.jar: no such file",
         "--seeds 1..999999999|fewer --seeds",
+        "--label p99_ms=Tail|add --csv DIR or --html FILE",
+        "--label p98_ms=Tail --html unused.html|names nothing in the plots",
         "--threads 0|at least 1",
         "slow-half|two kinds"
       })

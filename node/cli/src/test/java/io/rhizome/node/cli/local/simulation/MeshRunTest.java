@@ -14,8 +14,6 @@ import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.RequestResult;
 import io.rhizome.simulator.mesh.RequestResult.Ending;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import io.rhizome.text.InputException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,8 +37,8 @@ class MeshRunTest {
 
   private MeshWorld world(String yaml) throws IOException {
     Path file = Files.writeString(directory.resolve("test.yaml"), "kind: mesh\n" + yaml);
-    MeshScenario scenario = (MeshScenario) ScenarioReader.read("test.yaml", Files.readString(file));
-    return MeshFiles.load(file.toString(), scenario, told::add);
+
+    return MeshFiles.load(file.toString(), Files.readString(file), told::add);
   }
 
   private MeshResult run(String yaml) throws IOException {
@@ -205,6 +203,14 @@ class MeshRunTest {
   }
 
   @Test
+  void namesTheLineOfATraceWithAnUnknownSite() throws IOException {
+    Files.writeString(directory.resolve("t.csv"), "time_s,site\n0,rome\n1,roma\n");
+
+    assertThatThrownBy(() -> run("sites: [rome]\nworkload: {trace: t.csv}"))
+        .hasMessageContainingAll("test.yaml:3: ", "did you mean 'rome'?", "t.csv:3)");
+  }
+
+  @Test
   void usesTheTokensOfATraceOrSaysWhyNot() throws IOException {
     Files.writeString(directory.resolve("t.csv"), "time_s,input_tokens\n0,700\n2,800\n9,900\n");
     String workload = "sites: [a]\nduration: 5s\nworkload: {trace: t.csv, warmUp: 1s}\n";
@@ -294,13 +300,22 @@ class MeshRunTest {
           workload: {rate: 1e6}                      | lower rate or duration
           workload: {via: d}                         | workload.via: there is no node
           timeline: [{at: 1h, crash: a}]             | timeline[0].at
+          timeline: [{at: 1s, cut: [a, a]}]          | test.yaml:2: timeline[0].cut: 'a' has no link to 'a'
+          sites: [a, {name: b, nodes: 0}]~timeline: [{at: 1s, crash: b}]     | test.yaml:3: timeline[0].crash: 'b' has no nodes
+          tiers: {edge: {workers: 0}}~models: [{name: m, holders: a}] | test.yaml:3: models[0].holders: 'a' has no workers
+          models: [{name: m, engine: {}, service: 1s}] | test.yaml:2: models[0].service: has no effect
+          workload: {speed: 2}                       | test.yaml:2: workload.speed: has no effect
+          workload: {chats: {turns: 2}}              | no model has an engine
+          sites: [{name: a, at: [1, 0]}]~latencies: {rtt: 1ms} | test.yaml:3: latencies.rtt: has no effect
+          policy: "{kind: Placement, name: p, spec: {model: modle}}\\n" | the scenario has no model 'modle'; did you mean 'model'?
+          policy: "{kind: Site, name: rome, spec: {tier: edge, region: r}}\\n" | the scenario has no site 'rome'
           timeline: [{at: 1s}]                       | exactly one of
           timeline: [{at: 1s, cut: [a, d]}]          | timeline[0].cut
           policy: "{kind: Route, name: r, spec: {}}\\n" | models
           policy: "{kind: Route, name: r, spec: {models: m, router: {name: best}}}\\n" | best
           """)
   void refusesABadScenarioWithItsCause(String yaml, String cause) {
-    assertThatThrownBy(() -> run(yaml))
+    assertThatThrownBy(() -> run(yaml.replace('~', '\n')))
         .isInstanceOf(InputException.class)
         .hasMessageContaining(cause);
   }

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.RequestResult;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,9 +51,8 @@ class RandomGraphsTest {
     List<String> failures = new ArrayList<>();
     for (int seed = first; seed < first + Integer.getInteger("rhizome.graphs", 40); seed++) {
       Trial trial = new Trial(new SplittableRandom(seed));
-      MeshScenario scenario = (MeshScenario) ScenarioReader.read("random", trial.yaml());
       List<String> faults =
-          MeshRun.run(MeshFiles.load("random", scenario, note -> {}), seed).requests().stream()
+          MeshRun.run(MeshFiles.load("random", trial.yaml(), note -> {}), seed).requests().stream()
               .map(trial::faultOf)
               .flatMap(Optional::stream)
               .toList();

@@ -108,10 +108,12 @@ class SimulatedViewTest {
   private static Observer observe(String fields) throws IOException {
     Observer observer = new Observer();
     AnyScenario scenario = ScenarioReader.read("test", "{" + fields + "}");
-    if (scenario instanceof MeshScenario mesh) {
+    if (scenario instanceof MeshScenario) {
       MeshChoices choices =
           new MeshChoices(MeshChoices.BUILT_IN.routers(), () -> observer, policy -> policy);
-      var unused = MeshRun.run(MeshFiles.load("test", mesh, note -> {}), 1, choices, share -> {});
+      var unused =
+          MeshRun.run(
+              MeshFiles.load("test", "{" + fields + "}", note -> {}), 1, choices, share -> {});
     } else {
       var unused = ((RoutingScenario) scenario).trial().run(1, (mesh, node) -> observer);
     }

@@ -10,8 +10,6 @@ import io.rhizome.simulator.mesh.MeshResult;
 import io.rhizome.simulator.mesh.MeshRun;
 import io.rhizome.simulator.mesh.MeshWorld;
 import io.rhizome.simulator.mesh.RequestResult;
-import io.rhizome.simulator.scenario.MeshScenario;
-import io.rhizome.simulator.scenario.ScenarioReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -39,10 +37,7 @@ class TopologiesTest {
   }
 
   private static MeshWorld load(String file, String text) throws IOException {
-    return MeshFiles.load(
-        file,
-        (MeshScenario) ScenarioReader.read(file, text),
-        note -> assertThat(note).startsWith("read "));
+    return MeshFiles.load(file, text, note -> assertThat(note).startsWith("read "));
   }
 
   @ParameterizedTest

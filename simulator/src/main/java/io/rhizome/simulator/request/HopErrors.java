@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.routing;
+package io.rhizome.simulator.request;
 
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
@@ -30,7 +30,7 @@ public final class HopErrors {
   }
 
   /** Returns another holder that an overloaded node suggests, or null. */
-  public static @Nullable RelayedLoad elsewhere(
+  static @Nullable RelayedLoad elsewhere(
       Request request, ClusterView view, RandomGenerator random) {
     return Candidates.elsewhere(request, view, random)
         .map(there -> new RelayedLoad(there.id(), there.load(), there.loadAgeNanos()))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.mesh;
+package io.rhizome.simulator.request;
 
 import io.rhizome.gossip.NodeId;
 import java.util.List;

@@ -1,109 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.mesh;
+package io.rhizome.simulator.request;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.simulator.mesh.MeshLinks.Traffic;
+import io.rhizome.simulator.link.Message;
+import io.rhizome.simulator.link.Traffic;
+import io.rhizome.simulator.link.Trail;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A call from a node to a peer. Its answers return on the path on which it arrived. */
-final class MeshCall implements NodePaths.Caller {
-  private final MeshNode node;
+final class PeerCall implements NodePaths.Caller {
+  private final RequestNode node;
   private final NodeId peer;
-  private final Traffic kind;
-  private final long bytes;
+  private final Content content;
   private final Listener listener;
 
   /** The paths on which the call was sent. */
-  private final List<MeshPath> paths = new ArrayList<>(1);
+  private final List<NodePath> paths = new ArrayList<>(1);
 
   /** The position in {@link #paths} of the only one whose answers count. */
   private int current;
 
   private int arrivedOn;
-  private List<String> relaySites = List.of();
 
-  /** Null until the start, and if next-hop routers choose the path. */
+  /** Null until the start, and if the node leaves the path to the carrier. */
   private NodePaths.@Nullable Call tracked;
 
   private boolean ended;
 
+  /**
+   * The message of a call.
+   *
+   * @param trail the sites that it has passed before, up to that of the caller
+   */
+  record Content(Traffic kind, long bytes, Trail trail, Message.Account account) {}
+
   /** The two ends of a call. */
   interface Listener {
+    /** Called when the call is sent, and again if it moves to another path. */
+    default void onSent(Message message) {}
+
     /** Called at the peer, and again if the call moves to another path. */
-    void onArrived(MeshCall call, MeshNode there);
+    void onArrived(PeerCall call, RequestNode there, Message message);
 
     /** Ends the call. {@code sent} is true if the peer may have got it. */
     void onBroken(boolean sent);
 
     default void onStalled() {}
 
-    /** Counts the bytes of a message on one link between sites. */
-    default void onCrossed(long bytes) {}
-
     /** True if policy lets the call's data pass a relay. */
     default boolean mayPass(NodeId relay) {
       return true;
     }
-
-    static Listener of(BiConsumer<MeshCall, MeshNode> arrived, Runnable broken) {
-      return new Listener() {
-        @Override
-        public void onArrived(MeshCall call, MeshNode there) {
-          arrived.accept(call, there);
-        }
-
-        @Override
-        public void onBroken(boolean sent) {
-          broken.run();
-        }
-      };
-    }
   }
 
-  MeshCall(MeshNode node, NodeId peer, Traffic kind, long bytes, Listener listener) {
+  PeerCall(RequestNode node, NodeId peer, Content content, Listener listener) {
     this.node = node;
     this.peer = peer;
-    this.kind = kind;
-    this.bytes = bytes;
+    this.content = content;
     this.listener = listener;
   }
 
   /** Sends the call. Only a repeatable one may move to another path once it was sent. */
   void start(boolean repeatable) {
-    if (node.run.hops == null) {
-      tracked = node.policy.paths().call(peer, listener::mayPass, repeatable, this);
-      tracked.start();
-    } else {
+    NodePaths own = node.paths();
+    if (own == null) {
       send(List.of());
+    } else {
+      tracked = own.call(peer, listener::mayPass, repeatable, this);
+      tracked.start();
     }
   }
 
   @Override
   public void send(List<NodeId> relays) {
     int number = paths.size();
-    paths.add(MeshPath.of(node, relays, peer));
-    Consumer<List<String>> arrive =
-        sites -> {
+    NodePath path = NodePath.of(node, relays, peer);
+    paths.add(path);
+    Message message =
+        new Message(
+            content.kind(),
+            content.bytes(),
+            content.trail(),
+            content.account(),
+            () -> waitsOn(number));
+    listener.onSent(message);
+    path.send(
+        message,
+        () -> {
           if (number >= arrivedOn) {
             arrivedOn = number;
-            relaySites = sites;
-            listener.onArrived(this, node.run.node(peer));
+            listener.onArrived(this, node.fabric.node(peer), message);
           }
-        };
-    paths
-        .get(number)
-        .send(
-            new MeshPath.Message(
-                kind,
-                bytes,
-                () -> waitsOn(number),
-                listener::onCrossed,
-                arrive,
-                () -> onRefused(number)));
+        },
+        node.ifRunning(() -> onRefused(number)));
   }
 
   private boolean waitsOn(int path) {
@@ -119,28 +111,25 @@ final class MeshCall implements NodePaths.Caller {
   }
 
   /**
-   * Sends a part of the answer from the peer. The caller must {@link #end} the call after the last.
+   * Sends a part of the answer from the peer, and returns its message. The caller must {@link #end}
+   * the call after the last.
+   *
+   * @param trail the sites that the answer has passed, up to that of the peer
+   * @param arrival runs once the caller has processed the message
    */
-  void reply(long answerBytes, Runnable arrival) {
+  Message reply(long answerBytes, Trail trail, Consumer<Message> arrival) {
     int number = arrivedOn;
-    Consumer<List<String>> arrive =
-        sites -> {
+    Message message =
+        new Message(content.kind(), answerBytes, trail, content.account(), () -> true);
+    Runnable arrive =
+        () -> {
           if (waitsOn(number)) {
             report(NodePaths.Call::onAnswer);
-            arrival.run();
+            node.process(() -> arrival.accept(message));
           }
         };
-    paths
-        .get(number)
-        .reversed()
-        .send(
-            new MeshPath.Message(
-                kind, answerBytes, () -> true, listener::onCrossed, arrive, () -> {}));
-  }
-
-  /** Returns the sites of the relays through which the call arrived. */
-  List<String> relaySites() {
-    return relaySites;
+    paths.get(number).reversed().send(message, arrive, () -> {});
+    return message;
   }
 
   void onQuiet() {
@@ -151,7 +140,7 @@ final class MeshCall implements NodePaths.Caller {
   void cancel(Runnable arrival) {
     end();
     if (!paths.isEmpty()) {
-      paths.get(paths.size() - 1).send(MeshPath.Message.of(kind, 0, arrival));
+      paths.get(paths.size() - 1).send(content.kind(), 0, arrival);
     }
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.routing;
+package io.rhizome.simulator.request;
 
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.time.EventQueue;
@@ -18,10 +18,29 @@ public final class Workers {
   private final VirtualTime time;
   private final EventQueue queue;
   private final int workers;
-  private final List<WorkerTask> running = new ArrayList<>();
-  private final Deque<WorkerTask> waiting = new ArrayDeque<>();
+  private final List<Task> running = new ArrayList<>();
+  private final Deque<Task> waiting = new ArrayDeque<>();
   private double speed;
   private long movedNanos;
+
+  private static final class Task {
+    final Runnable started;
+    final LongConsumer ended;
+
+    /** The remaining time at speed 1. */
+    double leftNanos;
+
+    long startedNanos;
+
+    /** Tells the event of the task's end from those that a change of speed has outdated. */
+    int epoch;
+
+    Task(double workNanos, Runnable started, LongConsumer ended) {
+      this.leftNanos = workNanos;
+      this.started = started;
+      this.ended = ended;
+    }
+  }
 
   /** Creates idle workers. */
   public Workers(VirtualTime time, EventQueue queue, int workers, double speed) {
@@ -31,31 +50,36 @@ public final class Workers {
     this.speed = speed;
   }
 
-  int count() {
+  /** Returns the number of workers. */
+  public int count() {
     return workers;
   }
 
-  double speed() {
+  /** Returns the current speed. */
+  public double speed() {
     return speed;
   }
 
-  /** Returns the number of running and queued tasks. */
-  int present() {
-    return running.size() + waiting.size();
+  /** Returns the number of running tasks. */
+  public int running() {
+    return running.size();
   }
 
-  /** Returns the running tasks, with their progress as of the last change. */
-  List<WorkerTask> running() {
-    return running;
+  int waiting() {
+    return waiting.size();
   }
 
-  /** Returns the remaining time of a running task at the current speed. */
-  double leftNanos(WorkerTask task) {
-    return task.leftNanos / speed - (time.nowNanos() - movedNanos);
+  /** Returns, for each worker, the time until it is free at the current speed. */
+  public double[] busyNanos() {
+    double[] busy = new double[workers];
+    for (int i = 0; i < running.size(); i++) {
+      busy[i] = running.get(i).leftNanos / speed - (time.nowNanos() - movedNanos);
+    }
+    return busy;
   }
 
   /** Returns true if a task would run at once, or find fewer than so many waiting. */
-  public boolean hasRoom(int queueCapacity) {
+  boolean hasRoom(int queueCapacity) {
     return running.size() < workers || waiting.size() < queueCapacity;
   }
 
@@ -63,54 +87,37 @@ public final class Workers {
    * Returns the load of workers without admission control, whose tasks take this long on average.
    */
   public Load load(long serviceNanos) {
+    int present = running.size() + waiting.size();
     int slots = Math.max(1, workers);
-    long ahead = Math.max(0, present() - slots + 1);
-    return new Load(present(), slots, ahead * serviceNanos / slots, serviceNanos);
+    long ahead = Math.max(0, present - slots + 1);
+    return new Load(present, slots, ahead * serviceNanos / slots, serviceNanos);
   }
 
   /** Starts or queues work, and reports the time that it ran. The result withdraws queued work. */
   public Runnable run(double workNanos, LongConsumer ended) {
-    WorkerTask task = new WorkerTask(workNanos);
-    task.end = ended::accept;
-    run(task);
-    return () -> cancel(task);
+    return run(workNanos, () -> {}, ended);
   }
 
-  /** Starts or queues a task. */
-  void run(WorkerTask task) {
+  Runnable run(double workNanos, Runnable started, LongConsumer ended) {
+    Task task = new Task(workNanos, started, ended);
     if (running.size() < workers) {
       start(task);
     } else {
       waiting.addLast(task);
     }
-  }
-
-  /** Removes a queued task. Returns false if it was not queued. */
-  boolean cancel(WorkerTask task) {
-    return waiting.remove(task);
-  }
-
-  /** Discards all tasks. */
-  void clear() {
-    for (WorkerTask task : running) {
-      task.epoch++;
-    }
-    running.clear();
-    waiting.clear();
+    return () -> waiting.remove(task);
   }
 
   /** Changes the speed and reschedules the running tasks. */
-  void speed(double newSpeed) {
+  public void setSpeed(double newSpeed) {
     updateProgress();
     speed = newSpeed;
-    for (WorkerTask task : running) {
-      scheduleFinish(task);
-    }
+    running.forEach(this::scheduleFinish);
   }
 
-  private void start(WorkerTask task) {
+  private void start(Task task) {
     updateProgress();
-    task.unexpect();
+    task.started.run();
     task.startedNanos = time.nowNanos();
     running.add(task);
     scheduleFinish(task);
@@ -119,13 +126,13 @@ public final class Workers {
   /** Counts the work done since the last change. */
   private void updateProgress() {
     double done = (time.nowNanos() - movedNanos) * speed;
-    for (WorkerTask task : running) {
+    for (Task task : running) {
       task.leftNanos -= done;
     }
     movedNanos = time.nowNanos();
   }
 
-  private void scheduleFinish(WorkerTask task) {
+  private void scheduleFinish(Task task) {
     int epoch = ++task.epoch;
     long nanos = Math.max(0, Math.round(task.leftNanos / speed));
     queue.at(
@@ -137,17 +144,13 @@ public final class Workers {
         });
   }
 
-  private void finish(WorkerTask task) {
+  private void finish(Task task) {
     updateProgress();
     running.remove(task);
-    task.epoch++;
-    WorkerTask next = waiting.pollFirst();
+    Task next = waiting.pollFirst();
     if (next != null) {
       start(next);
     }
-    WorkerTask.End end = task.end;
-    if (end != null) {
-      end.ended(time.nowNanos() - task.startedNanos);
-    }
+    task.ended.accept(time.nowNanos() - task.startedNanos);
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.mesh;
+package io.rhizome.simulator.request;
 
-import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
@@ -12,25 +11,25 @@ import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.PrefixIndex;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptHistory;
-import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.conversation.BatchingEngine;
+import io.rhizome.simulator.conversation.EngineModel;
 import io.rhizome.simulator.conversation.TraceRequest;
-import io.rhizome.simulator.scenario.ModelSetup;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A node's engine for one language model, and the node's estimate of its cache. */
-final class EngineRunner implements ModelRunner {
+public final class EngineRunner implements ModelRunner {
 
   final EngineCache cache;
   final PromptHistory history;
 
-  private final MeshNode node;
+  private final RequestNode node;
   private final BatchingEngine engine;
   private final double tokensPerSecond;
   private final int queueCapacity;
+  private final int cores;
   private final String model;
   private final EngineSpeeds speeds = new EngineSpeeds(Collections.emptyMap());
   private Prompt lastPrompt = Prompt.NONE;
@@ -41,17 +40,27 @@ final class EngineRunner implements ModelRunner {
   /** The time of the latest first token. */
   private long firstTokenNanos;
 
-  EngineRunner(MeshNode node, PrefixIndex index, String model, ModelSetup.Engine setup) {
-    Simulation simulation = node.run.simulation;
-    double speed = node.machine.site().tier().speed();
-
+  /** Creates an idle engine on a machine with so many cores. */
+  public EngineRunner(
+      RequestNode node,
+      PrefixIndex index,
+      String model,
+      EngineModel setup,
+      int queueCapacity,
+      int cores) {
     this.node = node;
     this.model = model;
+    this.queueCapacity = queueCapacity;
+    this.cores = cores;
     cache = new EngineCache(index, model);
     history = new PromptHistory(index, model);
-    tokensPerSecond = setup.prefill() * speed;
-    queueCapacity = setup.queue();
-    engine = new BatchingEngine(simulation.time(), simulation.queue(), setup.on(speed));
+    tokensPerSecond = setup.prefillPerSecond();
+    engine = new BatchingEngine(node.fabric.time(), node.fabric.events(), setup);
+  }
+
+  @Override
+  public int waiting() {
+    return engine.waiting();
   }
 
   @Override
@@ -61,7 +70,7 @@ final class EngineRunner implements ModelRunner {
 
   /** Returns what the node expects of its engine; null while it has not loaded the model. */
   @Nullable Forecast forecast() {
-    return node.models.is(model, Residency.State.READY)
+    return node.isLoaded(model)
         ? speeds.expected(nowMillis(), model, 0).forecast(true, 0, 0, false)
         : null;
   }
@@ -71,12 +80,12 @@ final class EngineRunner implements ModelRunner {
   }
 
   @Override
-  public Runnable run(Request request, Arrivals.Item item, long deadlineNanos, Listener listener) {
+  public Runnable run(Request request, Cargo cargo, long deadlineNanos, Listener listener) {
     if (engine.waiting() >= queueCapacity) {
       listener.onRefused(new Failure(Failure.Kind.OVERLOADED, "the engine is busy"));
       return () -> {};
     }
-    TraceRequest prompt = Objects.requireNonNull(item.prompt());
+    TraceRequest prompt = Objects.requireNonNull(cargo.prompt);
     Prompt hashed = prompt.prompt();
     EngineCache.Turn turn = cache.begin(hashed, load());
     Runnable learnSpeed = startTiming(hashed, prompt.outputTokens());
@@ -122,7 +131,6 @@ final class EngineRunner implements ModelRunner {
 
   /** A prefill occupies the whole machine. */
   private void countPrefill(int tokens) {
-    int cores = node.machine.site().tier().workers();
-    node.placement.countRun(model, Math.round(cores * 1e9 * tokens / tokensPerSecond));
+    node.onRan(model, Math.round(cores * 1e9 * tokens / tokensPerSecond));
   }
 }

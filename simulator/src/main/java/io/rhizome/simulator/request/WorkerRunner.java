@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.mesh;
+package io.rhizome.simulator.request;
 
-import io.rhizome.scheduler.Cost;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.ModelRunTimes;
@@ -10,28 +9,21 @@ import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
 import io.rhizome.scheduler.admission.AdmissionLanes;
 import io.rhizome.scheduler.admission.Ticket;
-import io.rhizome.simulator.Simulation;
-import io.rhizome.simulator.routing.Workers;
-import io.rhizome.simulator.scenario.TierSetup;
 
 /** The workers of a node, behind the node's admission control. */
-final class WorkerRunner implements ModelRunner {
-
+public final class WorkerRunner implements ModelRunner {
   final ModelRunTimes runTimes = new ModelRunTimes();
-
-  private final MeshNode node;
+  private final RequestNode node;
   private final Workers workers;
   private final AdmissionLanes<Work> admission;
 
-  private record Work(String model, double nanos, Listener listener) {}
+  private record Work(Request request, double nanos, Listener listener) {}
 
-  WorkerRunner(MeshNode node) {
-    TierSetup tier = node.machine.site().tier();
-    Simulation simulation = node.run.simulation;
-    int count = Math.max(1, tier.workers());
+  /** Creates a runner for which at most {@code capacity} requests wait. */
+  public WorkerRunner(RequestNode node, Workers workers, int capacity) {
     this.node = node;
-    this.workers = new Workers(simulation.time(), simulation.queue(), count, tier.speed());
-    this.admission = new AdmissionLanes<>(AdmissionConfig.of(count, tier.queue()));
+    this.workers = workers;
+    this.admission = new AdmissionLanes<>(AdmissionConfig.of(workers.count(), capacity));
   }
 
   @Override
@@ -40,10 +32,17 @@ final class WorkerRunner implements ModelRunner {
   }
 
   @Override
-  public Runnable run(Request request, Arrivals.Item item, long deadlineNanos, Listener listener) {
-    Work work = new Work(item.model(), item.workNanos(), listener);
-    Ticket<Work> ticket = new Ticket<>(item.model(), "", request.priority(), deadlineNanos, work);
-    ticket.setCost(runTimes.workerNanos(item.model(), request.work()));
+  public int waiting() {
+    return Math.max(0, load().inFlight() - workers.running());
+  }
+
+  @Override
+  public Runnable run(Request request, Cargo cargo, long deadlineNanos, Listener listener) {
+    Work work = new Work(request, cargo.workNanos, listener);
+    Ticket<Work> ticket =
+        new Ticket<>(
+            request.model(), request.client().tenant(), request.priority(), deadlineNanos, work);
+    ticket.setCost(runTimes.workerNanos(request.model(), request.work()));
     apply(admission.offer(node.nowNanos(), ticket, 1));
     return () -> admission.cancel(node.nowNanos(), ticket);
   }
@@ -55,7 +54,9 @@ final class WorkerRunner implements ModelRunner {
   }
 
   private void start(Ticket<Work> ticket) {
-    Runnable unused = workers.run(ticket.work().nanos(), ran -> finish(ticket, ran));
+    Work work = ticket.work();
+    Runnable unused =
+        workers.run(work.nanos(), work.listener()::onStart, ran -> finish(ticket, ran));
   }
 
   private static void refuse(Ticket<Work> ticket, Failure.Kind kind, String why) {
@@ -63,8 +64,9 @@ final class WorkerRunner implements ModelRunner {
   }
 
   private void finish(Ticket<Work> ticket, long ranNanos) {
-    node.placement.countRun(ticket.work().model(), ranNanos);
-    runTimes.add(node.nowNanos(), ticket.work().model(), Cost.ROW_WORK, ranNanos, ranNanos);
+    Request request = ticket.work().request();
+    node.onRan(request.model(), ranNanos);
+    runTimes.add(node.nowNanos(), request.model(), request.work(), ranNanos, ranNanos);
     apply(admission.onEnd(node.nowNanos(), ticket, ranNanos));
     ticket.work().listener().onEnd(0);
   }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator.mesh;
+package io.rhizome.simulator.request;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchConfig;
@@ -18,22 +17,25 @@ import io.rhizome.scheduler.Step;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptLookup;
 import io.rhizome.simulator.conversation.TraceRequest;
-import io.rhizome.simulator.mesh.MeshLayout.Machine;
-import io.rhizome.simulator.mesh.MeshLinks.Traffic;
-import io.rhizome.simulator.routing.HopErrors;
-import io.rhizome.simulator.scenario.ModelSetup;
+import io.rhizome.simulator.link.Message;
+import io.rhizome.simulator.link.Traffic;
+import io.rhizome.simulator.link.Trail;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A request at one node of a simulated mesh. Runs its attempts here, or forwards them. */
-final class MeshRequest implements DispatchDriver.Port {
-  private final MeshNode node;
-  private final MeshDomain domain;
+/** A request at one simulated node. Runs its attempts here, or forwards them. */
+public final class SimRequest implements DispatchDriver.Port {
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final RequestNode node;
+  private final LoadDomain domain;
   private final Cargo cargo;
   private final Request request;
+
+  /** The message in which the request came. */
+  private final Message arrival;
+
   private final Caller caller;
   private final long arrivedNanos;
   private final long deadlineNanos;
@@ -46,8 +48,12 @@ final class MeshRequest implements DispatchDriver.Port {
   private boolean routed;
 
   /** The client, or the node that forwarded the request. Its methods are called at this node. */
-  interface Caller {
-    void onFirstToken();
+  public interface Caller {
+    /** Called before each attempt, with its holder. */
+    default void onAttempt(NodeId holder) {}
+
+    /** Called when a streamed answer begins. */
+    default void onFirstToken() {}
 
     void onAnswer(Served served, Report report);
 
@@ -57,43 +63,29 @@ final class MeshRequest implements DispatchDriver.Port {
     void onReset();
   }
 
-  /** The origin of an answer. */
-  record Served(Machine machine, int hops, List<String> relays, int cachedTokens) {
-    /** Adds the sites that the request passed earlier. */
-    Served after(List<String> earlier) {
-      return new Served(
-          machine, hops, Stream.concat(earlier.stream(), relays.stream()).toList(), cachedTokens);
-    }
-  }
+  /**
+   * The origin of an answer.
+   *
+   * @param hops the times that the request was forwarded
+   * @param trail the sites that the request passed
+   * @param answerTrail the sites that the answer has passed so far
+   */
+  public record Served(NodeId node, int hops, int cachedTokens, Trail trail, Trail answerTrail) {}
 
-  /** The part of a request that is the same at all nodes. */
-  static final class Cargo {
-    /** The size of one token as an event of an OpenAI stream. */
-    private static final long STREAMED_TOKEN_BYTES = 200;
-
-    final Arrivals.Item item;
-    final ModelSetup model;
-
-    /** The bytes between sites so far. */
-    long bytes;
-
-    Cargo(Arrivals.Item item, ModelSetup model) {
-      this.item = item;
-      this.model = model;
-    }
-
-    long answerBytes() {
-      TraceRequest prompt = item.prompt();
-      return prompt == null ? model.answer().bytes() : prompt.outputTokens() * STREAMED_TOKEN_BYTES;
-    }
-  }
-
-  MeshRequest(MeshNode node, Cargo cargo, Request asked, long deadlineNanos, Caller caller) {
-    NodePolicy.Limits limits = node.policy.limits(asked);
+  /** Creates a request that has come to a node in a message. */
+  public SimRequest(
+      RequestNode node,
+      Cargo cargo,
+      Request asked,
+      Message arrival,
+      long deadlineNanos,
+      Caller caller) {
+    RequestNode.Limits limits = node.limits(asked);
     this.node = node;
     this.domain = node.domain(asked.model());
     this.cargo = cargo;
     this.request = limits.repeatable() ? asked : asked.once();
+    this.arrival = arrival;
     this.caller = caller;
     this.arrivedNanos = node.nowNanos();
     this.deadlineNanos =
@@ -110,13 +102,13 @@ final class MeshRequest implements DispatchDriver.Port {
   }
 
   /** Routes the request. A prompt that enters here first waits for the holders' reports. */
-  void start() {
+  public void start() {
     node.open.add(this);
     node.process(this::lookUp);
   }
 
   private void lookUp() {
-    TraceRequest traced = cargo.item.prompt();
+    TraceRequest traced = cargo.prompt;
     if (traced == null || !request.isEntering()) {
       route();
       return;
@@ -163,11 +155,13 @@ final class MeshRequest implements DispatchDriver.Port {
 
   @Override
   public Attempt attempt(Step.RunHere step) {
+    caller.onAttempt(node.id());
     return new Local(step);
   }
 
   @Override
   public Attempt attempt(Step.Forward step) {
+    caller.onAttempt(step.holder());
     return new Remote(step);
   }
 
@@ -178,7 +172,7 @@ final class MeshRequest implements DispatchDriver.Port {
 
   @Override
   public void askLoad(NodeId peer, String router, Runnable ended) {
-    domain.probe(peer, request.model(), Prompt.NONE, (cached, load) -> {}, ended);
+    domain.probe(peer, request.model(), ended);
   }
 
   @Override
@@ -193,7 +187,7 @@ final class MeshRequest implements DispatchDriver.Port {
 
   @Override
   public Runnable schedule(Runnable task, long atNanos) {
-    return node.run.simulation.queue().cancellableAt(atNanos, node.ifRunning(task));
+    return node.fabric.events().cancellableAt(atNanos, node.ifRunning(task));
   }
 
   @Override
@@ -239,6 +233,7 @@ final class MeshRequest implements DispatchDriver.Port {
   /** An attempt at this node, which first loads the model if the router allowed that. */
   private final class Local extends Attempt implements ModelRunner.Listener {
     private final boolean cold;
+    private final Runnable settle = node.onChosen(node.id(), cargo.workNanos);
     private Runnable withdraw = () -> {};
 
     Local(Step.RunHere step) {
@@ -248,29 +243,38 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     protected void begin() {
-      if (cold && !isLoaded() && node.models.has(request.model())) {
-        node.bring(request.model(), Residency.State.READY, error -> run());
-      } else {
+      String model = request.model();
+      cargo.follow(arrival);
+      node.onAttemptHere(request, cargo);
+      if (!cold || node.isLoaded(model)) {
         run();
+      } else if (node.coldLoads.hasRoom(model)) {
+        cargo.onColdLoad();
+        withdraw = node.coldLoads.await(model, this::run);
+      } else {
+        onRefused(
+            new Failure(Failure.Kind.OVERLOADED, "too many requests wait for it to be loaded"));
       }
     }
 
-    private boolean isLoaded() {
-      return node.models.is(request.model(), Residency.State.READY);
-    }
-
     private void run() {
-      if (!isLoaded()) {
+      if (!node.isLoaded(request.model())) {
         onRefused(new Failure(Failure.Kind.REFUSED, "not loaded"));
       } else if (driver.isPending(this)) {
-        node.models.countRequest(request.model());
-        withdraw = domain.runner.run(request, cargo.item, deadlineNanos, this);
+        node.onOffered(request);
+        withdraw = domain.runner.run(request, cargo, deadlineNanos, this);
       }
     }
 
     @Override
     protected void cancel() {
+      settle.run();
       withdraw.run();
+    }
+
+    @Override
+    public void onStart() {
+      settle.run();
     }
 
     @Override
@@ -282,29 +286,34 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     public void onEnd(int cachedTokens) {
-      answer(
-          this,
-          new Served(node.machine, request.path().visited().size(), List.of(), cachedTokens),
-          null);
+      int hops = request.path().visited().size();
+      Served served =
+          new Served(node.id(), hops, cachedTokens, arrival.trail(), Trail.at(node.site()));
+      node.execute(() -> answer(this, served, null));
     }
 
     @Override
     public void onRefused(Failure failure) {
-      driver.onFailure(this, failure, null);
+      settle.run();
+      node.execute(() -> driver.onFailure(this, failure, null));
     }
   }
 
   /** An attempt at a peer. The methods of {@link Caller} run there, and send a message back. */
-  private final class Remote extends Attempt implements Caller, MeshCall.Listener {
+  private final class Remote extends Attempt implements Caller, PeerCall.Listener {
     private final Step.Forward step;
-    private final MeshCall call;
-    private @Nullable MeshRequest there;
+    private final PeerCall call;
+    private final Runnable settle;
+    private @Nullable SimRequest there;
     private boolean streaming;
 
     Remote(Step.Forward step) {
       super(step);
       this.step = step;
-      call = new MeshCall(node, step.to(), Traffic.REQUEST, request.bytes(), this);
+      settle = node.onChosen(step.holder(), cargo.workNanos);
+      PeerCall.Content content =
+          new PeerCall.Content(Traffic.REQUEST, request.bytes(), arrival.trail(), cargo);
+      call = new PeerCall(node, step.to(), content, this);
     }
 
     @Override
@@ -320,8 +329,8 @@ final class MeshRequest implements DispatchDriver.Port {
     }
 
     @Override
-    public void onCrossed(long bytes) {
-      cargo.bytes += bytes;
+    public void onSent(Message message) {
+      cargo.follow(message);
     }
 
     @Override
@@ -336,6 +345,7 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     public void onBroken(boolean sent) {
+      settle.run();
       driver.onBroken(
           this,
           sent
@@ -344,20 +354,25 @@ final class MeshRequest implements DispatchDriver.Port {
     }
 
     @Override
-    public void onArrived(MeshCall arrived, MeshNode peer) {
+    public void onArrived(PeerCall arrived, RequestNode peer, Message message) {
       cancelThere();
       Request onward = request.forwardedBy(node.id(), step.target());
-      there = new MeshRequest(peer, cargo, onward, peer.nowNanos() + step.timeoutNanos(), this);
+      long deadline = deadlineNanos == NEVER ? NEVER : peer.nowNanos() + step.timeoutNanos();
+      peer.onReceived(onward);
+      there = new SimRequest(peer, cargo, onward, message, deadline, this);
       there.start();
     }
 
     @Override
     protected void cancel() {
+      settle.run();
       call.cancel(this::cancelThere);
     }
 
     private void cancelThere() {
-      Optional.ofNullable(there).ifPresent(MeshRequest::cancel);
+      if (there != null) {
+        there.cancel();
+      }
     }
 
     private void broke() {
@@ -365,17 +380,23 @@ final class MeshRequest implements DispatchDriver.Port {
       onBroken(true);
     }
 
-    private void reply(long bytes, Runnable arrival) {
-      call.reply(bytes, () -> node.process(arrival));
+    /** Sends a message without payload back. */
+    private Message reply(Runnable arrive) {
+      return call.reply(0, Trail.at(node.fabric.node(step.to()).site()), message -> arrive.run());
+    }
+
+    @Override
+    public void onAttempt(NodeId holder) {
+      settle.run();
     }
 
     @Override
     public void onFirstToken() {
-      reply(0, this::receiveFirstToken);
+      Message unused = reply(this::receiveFirstToken);
     }
 
     private void receiveFirstToken() {
-      TraceRequest traced = cargo.item.prompt();
+      TraceRequest traced = cargo.prompt;
       if (traced != null && !streaming && driver.onHead(this)) {
         streaming = true;
         ((EngineRunner) domain.runner).history.onAnswered(step.holder(), traced.prompt());
@@ -385,32 +406,39 @@ final class MeshRequest implements DispatchDriver.Port {
 
     @Override
     public void onAnswer(Served served, Report report) {
-      reply(
-          cargo.answerBytes(),
-          () -> {
-            // Jitter may let the end of a short stream overtake its start.
-            receiveFirstToken();
-            call.end();
-            Machine next = node.run.machine(step.to());
-            List<String> forwarder =
-                next.equals(served.machine()) ? List.of() : List.of(next.site().name());
-            answer(this, served.after(forwarder).after(call.relaySites()), report);
-          });
+      cargo.followAnswer(
+          call.reply(
+              cargo.answerBytes(),
+              served.answerTrail(),
+              message -> {
+                // Jitter may let the end of a short stream overtake its start.
+                receiveFirstToken();
+                call.end();
+                Served here =
+                    new Served(
+                        served.node(),
+                        served.hops(),
+                        served.cachedTokens(),
+                        served.trail(),
+                        message.trail());
+                answer(this, here, report);
+              }));
     }
 
     @Override
     public void onError(DispatchError error, Report report) {
-      reply(
-          0,
-          () -> {
-            call.end();
-            driver.onFailure(this, HopErrors.failure(error), report);
-          });
+      settle.run();
+      cargo.followAnswer(
+          reply(
+              () -> {
+                call.end();
+                driver.onFailure(this, HopErrors.failure(error), report);
+              }));
     }
 
     @Override
     public void onReset() {
-      reply(0, this::broke);
+      Message unused = reply(this::broke);
     }
   }
 }
