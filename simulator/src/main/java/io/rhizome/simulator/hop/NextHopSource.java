@@ -2,6 +2,7 @@
 package io.rhizome.simulator.hop;
 
 import io.rhizome.plugin.Plugins;
+import io.rhizome.simulator.routing.Hooks;
 import io.rhizome.simulator.routing.Selection;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -33,7 +34,7 @@ public interface NextHopSource extends AutoCloseable {
           return router;
         };
     try {
-      NextHopRouter unused = source.create(new SplittableRandom(0));
+      Hooks.check(source.create(new SplittableRandom(0)).getClass(), LinkScheduler.class);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("--next-hop %s: %s".formatted(text, e.getMessage()), e);
     }
@@ -45,6 +46,7 @@ public interface NextHopSource extends AutoCloseable {
       return switch (name) {
         case "shortest_path" -> new ShortestPathHops();
         case "q_routing" -> new QRoutingHops();
+        case "backpressure" -> new BackpressureHops();
         default ->
             Class.forName(name, true, Plugins.loader())
                 .asSubclass(NextHopRouter.class)
@@ -53,7 +55,7 @@ public interface NextHopSource extends AutoCloseable {
       };
     } catch (ClassNotFoundException e) {
       throw new IllegalArgumentException(
-          "there is no such router; write default, shortest_path, q_routing, a Python file, or a class of a --plugin",
+          "there is no such router; write default, shortest_path, q_routing, backpressure, a Python file, or a class of a --plugin",
           e);
     } catch (ReflectiveOperationException | ClassCastException e) {
       throw new IllegalArgumentException(

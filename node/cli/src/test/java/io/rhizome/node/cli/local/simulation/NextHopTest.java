@@ -9,6 +9,7 @@ import io.rhizome.simulator.hop.NextHopRouter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +27,32 @@ class NextHopTest {
     @Override
     public String route(NextHopRouter.Packet packet, NextHopRouter.Site site) {
       return packet.destination();
+    }
+  }
+
+  /** Has a hook with a mistyped name. */
+  public static final class Deaf implements NextHopRouter {
+    @Override
+    public String route(NextHopRouter.Packet packet, NextHopRouter.Site site) {
+      return site.neighbours().get(0).name();
+    }
+
+    public void onAcknowledge(
+        NextHopRouter.Packet packet, String neighbour, double elapsedMs, double value) {}
+  }
+
+  /** Chooses packets, but does not implement the interface for that. */
+  public static final class Unheard implements NextHopRouter {
+    @Override
+    public String route(NextHopRouter.Packet packet, NextHopRouter.Site site) {
+      return site.neighbours().get(0).name();
+    }
+
+    public NextHopRouter.Packet nextPacket(
+        NextHopRouter.Neighbour neighbour,
+        List<NextHopRouter.Packet> packets,
+        NextHopRouter.Site site) {
+      return packets.get(0);
     }
   }
 
@@ -119,9 +146,115 @@ class NextHopTest {
     assertThat(run.get("p50_ms").asDouble()).isBetween(1_000.0, 2_100.0);
   }
 
+  @Test
+  void backpressureCarriesNearlyTheSumOfBothPathsOfADiamond() throws IOException {
+    List<JsonNode> runs =
+        runs(
+            "diamond",
+            "--next-hop=shortest_path",
+            "--next-hop=backpressure",
+            "--next-hop=backpressure:bias=0",
+            "--set=workload.rate=33",
+            "--json");
+
+    // The paths carry 23.0 and 11.5 requests a second.
+    assertThat(answeredPerSecond(runs.get(0))).isLessThan(23.1);
+    assertThat(answeredPerSecond(runs.get(1))).isBetween(0.93 * 34.5, 34.6);
+    assertThat(answeredPerSecond(runs.get(2))).isBetween(0.93 * 34.5, 34.6);
+  }
+
+  private static double answeredPerSecond(JsonNode run) {
+    return (run.get("requests").asInt() - run.get("failed").asInt()) / 120.0;
+  }
+
+  @Test
+  void backpressureInPythonMakesTheChoicesOfTheBuiltInRouter() throws IOException {
+    requirePython();
+
+    List<JsonNode> runs =
+        runs(
+            "diamond",
+            "--next-hop=backpressure",
+            "--next-hop=../../docs/example-plugin/backpressure.py",
+            "--set=duration=10s",
+            "--set=timeline=[{at: 4s, cut: [a, c], lasts: 2s}]",
+            "--json");
+
+    assertThat(runs.get(1).get("hash")).isEqualTo(runs.get(0).get("hash"));
+  }
+
+  @Test
+  void aRouterSeesTheQueueOfEachLinkAndMayTakeItsNewestPacket() throws IOException {
+    requirePython();
+    Files.writeString(directory.resolve("four.csv"), "time_s,site\n0,a\n0.1,a\n0.2,a\n0.3,a\n");
+    Path scenario =
+        Files.writeString(
+            directory.resolve("thin.yaml"),
+            """
+      kind: mesh
+      warmUp: 10s
+      graph: {links: [{between: [a, b], bandwidth: 1Mbit}]}
+      models: [{name: m, holders: b, request: 100KB}]
+      workload: {trace: four.csv}
+      """);
+    Path router =
+        Files.writeString(
+            directory.resolve("lifo.py"),
+            """
+      class NextHopRouter:
+          def route(self, packet, site):
+              (link,) = site.neighbours
+              assert site.queued[link.name] > link.queued.get(link.name, 0)
+              assert packet.bytes < 100_000 or 0 <= site.time_ms < 301
+              return link
+          def next_packet(self, neighbour, packets, site):
+              assert site.queued == neighbour.queued == {neighbour.name: len(packets)}
+              return packets[-1]
+      """);
+
+    var unused = runs(scenario.toString(), "--next-hop=" + router, "--csv=" + directory, "--json");
+
+    assertThat(
+            ResultTable.read(directory.resolve("requests.csv")).stream()
+                .sorted(Comparator.comparingDouble(row -> ResultTable.number(row, "latency_ms"))))
+        .extracting("request")
+        .containsExactly("0", "3", "2", "1");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+    --next-hop | NextHopRouter | def on_acknowledge(self, *a): pass  | mine.py:3: on_acknowledge is no hook of a NextHopRouter, so nothing calls it; name it on_acknowledged
+    --next-hop | NextHopRouter | def advertize(self, site): pass     | name it advertise
+    --next-hop | NextHopRouter | def nextPacket(self, *a): pass      | name it next_packet
+    --next-hop | NextHopRouter | def on_drop(self, packet): pass     | the hooks are route, next_packet,
+    --next-hop | NextHopRouter | pass~def on_advert(self, *a): pass  | mine.py:4: on_advert is outside the class
+    --next-hop | NextHopRouter | def next_packet(self, *a): return 7 | next_packet returned 7
+    --router   | Router        | def on_outcomes(self, o): pass      | mine.py:3: on_outcomes is no hook of a Router
+    """)
+  void namesTheFaultOfAPythonHook(String option, String name, String method, String message)
+      throws IOException {
+    requirePython();
+    Path router =
+        Files.writeString(
+            directory.resolve("mine.py"),
+            "class %s:\n  def route(self, a, b): pass\n  %s\n"
+                .formatted(name, method.replace('~', '\n')));
+
+    SimOutput output = SimOutput.of(ring(), option, router.toString());
+
+    assertThat(output.status()).isOne();
+    assertThat(output.err()).contains(message);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "io.rhizome.node.cli.local.simulation.NextHopTest$Leap, which is no neighbour",
+    "io.rhizome.node.cli.local.simulation.NextHopTest$Deaf, override onAcknowledged",
+    "io.rhizome.node.cli.local.simulation.NextHopTest$Unheard, override nextPacket of LinkScheduler",
+    "backpressure:bias=-1, bias must be a number of 0 or more",
     "java.lang.String, write a public class that implements",
     "qrouting, there is no such router",
     "q_routing:rate=2, rate must be a number from 0 to 1",
