@@ -13,9 +13,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -24,16 +28,22 @@ import java.util.stream.Stream;
 final class LiveMesh implements AutoCloseable {
   private static final String MODEL = "timer";
 
-  /** A model that only the first node holds, used to measure a hop. */
+  /** With a node's number, the name of a model that only this node holds. */
   private static final String NEAR = "near";
+
+  /** So many nodes with runs of 20 ms load the machine as the trial with short runs does. */
+  private static final int BUSY_NODES = 6;
 
   private static final int HOLDER = 1;
   private static final int OTHER = 2;
   private static final int PROBES = 300;
   private static final int PROBE_RUN_MILLIS = 20;
-  private static final int BUSY_RUNS = 100;
+  private static final int BUSY_RUNS = 300;
+  private static final int UNCOUNTED_RUNS = 50;
   private static final String HEAP = "96m";
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
+
+  private static final Executor OWN_THREAD = task -> new Thread(task).start();
 
   private final LocalMesh mesh;
 
@@ -53,8 +63,10 @@ final class LiveMesh implements AutoCloseable {
         "--set",
         "executor.queue=" + LivePlan.QUEUE_CAPACITY);
     mesh.awaitMembers();
-    mesh.pushBuiltInAs(
-        HOLDER, NEAR, "timer", "service_millis=" + PROBE_RUN_MILLIS, "scale_input=x");
+    for (int node = HOLDER; node <= BUSY_NODES; node++) {
+      mesh.pushBuiltInAs(
+          node, NEAR + node, "timer", "service_millis=" + PROBE_RUN_MILLIS, "scale_input=x");
+    }
     mesh.pushBuiltInAs(
         HOLDER, MODEL, "timer", "service_millis=" + plan.serviceMillis(), "scale_input=x");
     mesh.awaitHolders(MODEL, 1);
@@ -63,7 +75,7 @@ final class LiveMesh implements AutoCloseable {
       operator.load(mesh.client(i), MODEL, CALL_LIMIT).forEachRemaining(progress -> {});
     }
     mesh.awaitHolders(MODEL, plan.nodes());
-    mesh.awaitHolders(NEAR, 1);
+    mesh.awaitHolders(NEAR + HOLDER, 1);
   }
 
   /** The nodes' public ports, in order. */
@@ -87,28 +99,47 @@ final class LiveMesh implements AutoCloseable {
     for (int i = 0; i < PROBES; i++) {
       TimeUnit.MILLISECONDS.sleep(PROBE_RUN_MILLIS);
       long start = System.nanoTime();
-      var unused = client.infer(request(NEAR, 0), CALL_LIMIT);
+      var unused = client.infer(request(NEAR + HOLDER, 0), CALL_LIMIT);
       sum += i < PROBES / 2 ? 0 : System.nanoTime() - start;
     }
     return sum / (PROBES / 2);
   }
 
-  /** Returns the time that a worker loses for each run, although the next request waits. */
+  /**
+   * Returns the time that a worker loses for each run, although the next request waits. Near full
+   * load, an error of 0.2 ms moves the median by 6%. So several nodes are busy at once, as in a
+   * trial, and their first runs do not count.
+   */
   private long gapNanos(int workers) {
-    PublicPortClient client = mesh.client(HOLDER);
+    List<CompletableFuture<Long>> nodes =
+        IntStream.rangeClosed(HOLDER, BUSY_NODES)
+            .mapToObj(
+                node ->
+                    CompletableFuture.supplyAsync(() -> busyRunNanos(node, workers), OWN_THREAD))
+            .toList();
+    long eachNanos = nodes.stream().mapToLong(CompletableFuture::join).sum() / nodes.size();
+    return Math.max(0, eachNanos - TimeUnit.MILLISECONDS.toNanos(PROBE_RUN_MILLIS));
+  }
+
+  /** Keeps the queue of a node filled, and returns the time that a worker needs for each run. */
+  private long busyRunNanos(int node, int workers) {
+    PublicPortClient client = mesh.client(node);
+    long[] endNanos = new long[BUSY_RUNS * workers];
+    AtomicInteger begun = new AtomicInteger();
     Runnable caller =
         () -> {
-          for (int i = 0; i < BUSY_RUNS; i++) {
-            var unused = client.infer(request(NEAR, 1), CALL_LIMIT);
+          for (int i = begun.getAndIncrement(); i < endNanos.length; i = begun.getAndIncrement()) {
+            var unused = client.infer(request(NEAR + node, 1), CALL_LIMIT);
+            endNanos[i] = System.nanoTime();
           }
         };
-    long start = System.nanoTime();
-    Stream.generate(() -> CompletableFuture.runAsync(caller, task -> new Thread(task).start()))
-        .limit(2L * workers)
+    Stream.generate(() -> CompletableFuture.runAsync(caller, OWN_THREAD))
+        .limit(3L * workers)
         .toList()
         .forEach(CompletableFuture::join);
-    long eachNanos = (System.nanoTime() - start) / (2 * BUSY_RUNS);
-    return Math.max(0, eachNanos - TimeUnit.MILLISECONDS.toNanos(PROBE_RUN_MILLIS));
+    Arrays.sort(endNanos);
+    return (endNanos[endNanos.length - 1] - endNanos[UNCOUNTED_RUNS * workers - 1])
+        / (BUSY_RUNS - UNCOUNTED_RUNS);
   }
 
   /** Creates a request whose execution time is the mean multiplied by {@code times}. */

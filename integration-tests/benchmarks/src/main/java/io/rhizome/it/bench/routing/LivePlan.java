@@ -61,11 +61,21 @@ record LivePlan(
   /**
    * The times that real nodes add to a run.
    *
-   * @param processingNanos the latency of a request that runs in no time at its entry node
+   * @param localNanos the latency of a request that runs in no time at its entry node
    * @param hopNanos the latency that a hop adds: a round trip, and the processing at both ends
    * @param gapNanos the time that a busy worker loses between two runs
    */
-  record Overhead(long processingNanos, long hopNanos, long gapNanos) {}
+  record Overhead(long localNanos, long hopNanos, long gapNanos) {
+    /** Returns a node's time for one message. A hop has two, and loopback adds almost nothing. */
+    long processingNanos() {
+      return Math.min(localNanos, hopNanos / 2);
+    }
+
+    /** Returns the time that a request spends in its client, where it delays no other. */
+    long clientNanos() {
+      return localNanos - processingNanos();
+    }
+  }
 
   /** Returns the trial for a load level. */
   Trial trial(int percent, Overhead overhead) {
@@ -110,9 +120,9 @@ record LivePlan(
         as entries. Each request carries an exponential execution time with mean %d ms. Poisson
         arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
         %d s of warm-up. Latency counts from the scheduled send time.
-        The simulation gets the same requests. A node's processing and the latency of one hop
+        The simulation gets the same requests. The times of a client and of one hop
         are measured beforehand with sequential requests of zero execution time, and a worker's gap
-        between runs with a queue at one node. Simulated values
+        between runs with full queues at six nodes. Simulated values
         are the mean of %d seeds; +- gives the 95%% confidence interval.
         live_err: the largest relative error of live against simulated p50 and p99, at either
         load. live_random_err: the same against a simulation of the router random, which shows how

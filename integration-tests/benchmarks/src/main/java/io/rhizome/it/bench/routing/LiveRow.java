@@ -35,6 +35,7 @@ public final class LiveRow {
       new ReportTable(
           "load", "requests", "failed", "p50 live", "sim", "p99 live", "sim", "cores busy");
   private final long beganNanos = System.nanoTime();
+  private double clientMillis;
   private double worst;
   private double worstOfWrongRouter;
   private double mostCores;
@@ -81,6 +82,8 @@ public final class LiveRow {
       LivePlan.Overhead overhead = mesh.measureOverhead(plan.workers());
       readings.put("live_gap_ms", overhead.gapNanos() / NANOS_PER_MILLI);
       readings.put("live_processing_ms", overhead.processingNanos() / NANOS_PER_MILLI);
+      clientMillis = overhead.clientNanos() / NANOS_PER_MILLI;
+      readings.put("live_client_ms", clientMillis);
       readings.put("live_nodes", (double) plan.nodes());
       readings.put("live_hop_ms", overhead.hopNanos() / NANOS_PER_MILLI);
       printProgress("was warm");
@@ -112,7 +115,7 @@ public final class LiveRow {
     RequestStatistics wrong =
         trial.run(demandSeed, seed, RoutingPolicy.of(WRONG_ROUTER), new RequestObserver() {});
     for (double share : List.of(P50, P99)) {
-      double error = Math.abs(millis(live, share) / millis(wrong, share) - 1);
+      double error = Math.abs(millis(live, share) / (clientMillis + millis(wrong, share)) - 1);
       worstOfWrongRouter = Math.max(worstOfWrongRouter, error);
     }
     mostCores = Math.max(mostCores, cores);
@@ -148,7 +151,10 @@ public final class LiveRow {
       List<RequestStatistics> simulated) {
     double real = millis(live, share);
     Interval sim =
-        Interval.of(simulated.stream().map(statistics -> millis(statistics, share)).toList());
+        Interval.of(
+            simulated.stream()
+                .map(statistics -> clientMillis + millis(statistics, share))
+                .toList());
     double error = Math.abs(real / sim.mean() - 1);
     put(name + "_ms", percent, real);
     readings.put("sim_" + name + "_ms_" + percent, sim.mean());
