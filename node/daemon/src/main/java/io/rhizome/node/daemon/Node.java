@@ -201,6 +201,9 @@ public final class Node implements AutoCloseable {
     WarmUpWiring.awaitEnd(warm, WARM_UP_LIMIT);
     boolean ready = phase.compareAndSet(Phase.STARTING, Phase.READY);
     publishReadiness();
+    if (ready) {
+      WarmUpWiring.continueWhileIdle(cluster, requests);
+    }
     return ready;
   }
 

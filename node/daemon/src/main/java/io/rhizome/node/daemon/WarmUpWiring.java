@@ -17,6 +17,8 @@ import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.base.runtime.WorkerThread;
+import io.rhizome.node.daemon.warmup.IdleWarmUp;
+import io.rhizome.node.daemon.warmup.Route;
 import io.rhizome.node.daemon.warmup.StandInEngine;
 import io.rhizome.node.daemon.warmup.StandInMesh;
 import io.rhizome.node.daemon.warmup.StandInModel;
@@ -45,6 +47,7 @@ import io.rhizome.node.serving.dispatch.AdmissionDriver;
 import io.rhizome.node.serving.dispatch.Serving;
 import io.rhizome.node.serving.dispatch.forward.ForwardService;
 import io.rhizome.node.serving.dispatch.forward.GrpcForwarder;
+import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ports.grpc.AdminChannels;
 import io.rhizome.node.serving.ports.grpc.ApiServer;
@@ -70,7 +73,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wires and runs the {@linkplain io.rhizome.node.daemon.warmup warm-up}: an entry node with the
- * public ports, and a holder to which it forwards. Each has a model and an engine. They have no
+ * public ports, and a holder to which it forwards. Each has models and an engine. They have no
  * gossip, voters or features, and write no file.
  */
 final class WarmUpWiring {
@@ -110,8 +113,7 @@ final class WarmUpWiring {
    * @return opens when the last request has ended, or if the warm-up has failed
    */
   static CountDownLatch start(ClusterWiring cluster, long startNanos) {
-    // The launcher sets the property. Another program that runs nodes gets no warm-up.
-    if (!Boolean.getBoolean("rhizome.warmUp")) {
+    if (!isWanted()) {
       return new CountDownLatch(0);
     }
     long nowNanos = cluster.runtime.nanos();
@@ -126,7 +128,11 @@ final class WarmUpWiring {
                     new WarmUpWiring(cluster.runtime, parts, cluster.state.in("warm-up")).wire();
                 int rounds = 0;
                 do {
-                  client.sendRound(rounds++);
+                  for (Route route : Route.values()) {
+                    client.send(route, WarmUpClient.ENTRY, rounds);
+                    client.send(route, WarmUpClient.HOLDER, rounds);
+                  }
+                  rounds++;
                 } while (cluster.runtime.nanos() - endNanos < 0);
                 log.debug("warmed up with {} rounds of requests", rounds);
                 // The node need not wait until the stand-ins have closed.
@@ -143,6 +149,84 @@ final class WarmUpWiring {
     return ended;
   }
 
+  /** The launcher sets the property. Another program that runs nodes gets no warm-up. */
+  private static boolean isWanted() {
+    return Boolean.getBoolean("rhizome.warmUp");
+  }
+
+  /** Warms up the routes of the models that are loaded now or later, while the node is idle. */
+  static void continueWhileIdle(ClusterWiring cluster, ServingWiring requests) {
+    if (isWanted()) {
+      IdleWarmUp warmUp =
+          cluster.shutdown.add(
+              new IdleWarmUp(
+                  requests.local.models(),
+                  requests.local.executor(),
+                  new IdlePort(cluster, requests)));
+      cluster.membership.onChange(view -> warmUp.onModelsChanged());
+      warmUp.onModelsChanged();
+    }
+  }
+
+  private record IdlePort(ClusterWiring cluster, ServingWiring requests)
+      implements IdleWarmUp.Port {
+    /** A node with peers sends each fourth request through the mesh. */
+    private static final int FORWARDED_SHARE = 4;
+
+    @Override
+    public void start(WorkerThread.Work work) {
+      cluster.runtime.worker("warm-up", work).start();
+    }
+
+    @Override
+    public IdleWarmUp.StandIns openStandIns() throws IOException, InterruptedException {
+      boolean hasPeers = cluster.membership.get().members().size() > 1;
+      ShutdownSequence parts = new ShutdownSequence();
+      try {
+        WarmUpClient client =
+            new WarmUpWiring(cluster.runtime, parts, cluster.state.in("warm-up")).wire();
+        return new IdleWarmUp.StandIns() {
+          @Override
+          public void send(Route route, int number) throws IOException {
+            client.send(route, WarmUpClient.ENTRY, number);
+            if (hasPeers && number % FORWARDED_SHARE == 0) {
+              client.send(route, WarmUpClient.HOLDER, number / FORWARDED_SHARE);
+            }
+          }
+
+          @Override
+          public void close() {
+            parts.close();
+          }
+        };
+      } catch (IOException | InterruptedException | RuntimeException e) {
+        parts.close();
+        throw e;
+      }
+    }
+
+    @Override
+    public boolean isBusy() {
+      return requests.serving.activeRequests() > 0 || requests.local.executor().hasRuntimeTrial();
+    }
+
+    @Override
+    public long endedRequests() {
+      RequestCounters counters = requests.serving.counters();
+      return counters.served() + counters.forwarded() + counters.failed();
+    }
+
+    @Override
+    public long nanos() {
+      return cluster.runtime.nanos();
+    }
+
+    @Override
+    public void pause(long nanos) throws InterruptedException {
+      TimeUnit.NANOSECONDS.sleep(nanos);
+    }
+  }
+
   /** Waits for a warm-up, but lets the node become ready without one that has stalled. */
   static void awaitEnd(CountDownLatch ended, Duration limit) throws InterruptedException {
     if (!ended.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -153,8 +237,8 @@ final class WarmUpWiring {
   }
 
   private WarmUpClient wire() throws IOException, InterruptedException {
-    StandIn entry = new StandIn("entry");
-    StandIn holder = new StandIn("holder");
+    StandIn entry = new StandIn(WarmUpClient.ENTRY);
+    StandIn holder = new StandIn(WarmUpClient.HOLDER);
     Endpoint address = holder.startMeshServer();
     WarmUpClient client = entry.startPublicPorts();
     holder.advertise(address);
@@ -183,7 +267,7 @@ final class WarmUpWiring {
       Identity identity = mesh.admit();
       id = identity.nodeId();
       membership = () -> mesh.viewOf(id);
-      model = new StandInModel(name);
+      model = new StandInModel(name, blocking::execute);
       policy = new InMemoryPolicyStore(id, (held, proposal) -> {}, runtime::wallMillis);
       access = shutdown.add(Access.watching(policy, "", runtime::nanos, runtime::wallMillis));
       tls = new MeshTls(identity, mesh);
@@ -207,7 +291,7 @@ final class WarmUpWiring {
                   null),
               access::requireModel,
               PolicyRouting.watching(policy, new Routers(List.of()), () -> LocalTime.NOON),
-              new AdmissionDriver(AdmissionConfig.of(1, 1), runtime::nanos),
+              new AdmissionDriver(AdmissionConfig.of(2, 8), runtime::nanos),
               inFlight,
               runtime);
     }
@@ -323,10 +407,9 @@ final class WarmUpWiring {
                   () -> "",
                   loops,
                   blocking));
-      return new WarmUpClient(
-          new InetSocketAddress(FREE_PORT.getAddress(), rest.port()),
-          connect(api.port()),
-          List.of("entry", "holder"));
+      return shutdown.add(
+          new WarmUpClient(
+              new InetSocketAddress(FREE_PORT.getAddress(), rest.port()), connect(api.port())));
     }
   }
 

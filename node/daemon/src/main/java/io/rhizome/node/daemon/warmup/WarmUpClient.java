@@ -3,50 +3,53 @@ package io.rhizome.node.daemon.warmup;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.netty.util.NetUtil;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends the warm-up's requests to the entry node, one at a time: chat streams, and tensors by REST
- * and by gRPC. Blocks; not thread-safe.
+ * Sends the warm-up's requests to the entry node, one at a time. They vary as those of real clients
+ * do, because Java drops compiled code when it meets a branch that it has never seen. Blocks; not
+ * thread-safe.
  */
-public final class WarmUpClient {
+public final class WarmUpClient implements Closeable {
   /** Allows for a small, busy machine, on which the first requests are slow. */
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static final String CHAT =
-      "{\"model\":\"%s\",\"stream\":true,\"max_tokens\":2,\"messages\":[{\"role\":\"user\",\"content\":\"%d %s\"}]}";
-  private static final String PROMPT = "some words ".repeat(24);
-  private static final String TENSORS =
-      "{\"inputs\":[{\"name\":\""
-          + StandInModel.TENSOR
-          + "\",\"datatype\":\"FP32\",\"shape\":[4],\"data\":[0.5,1,-2.25,0]}]}";
+  /** The stand-in with the public ports, and the one to which it forwards. */
+  public static final String ENTRY = "entry";
 
-  private final InetSocketAddress http;
+  public static final String HOLDER = "holder";
+
+  /** A node that has just started accepts many connections, so the first ones take few requests. */
+  private static final int SHORT_CONNECTION_REQUESTS = 7;
+
+  private static final int REQUESTS_ON_SHORT_CONNECTIONS = 2_500;
+
+  private static final String JSON = "Content-Type: application/json\r\n";
+  private static final List<String> HEADERS =
+      List.of(
+          "Accept-Encoding: identity\r\n",
+          "User-Agent: rhizome\r\nAccept: application/json\r\nAccept-Encoding: gzip, deflate\r\nConnection: keep-alive\r\n",
+          "User-Agent: rhizome\r\nAccept: */*\r\n");
+  private static final String WORDS = "some words ";
+  private static final String INPUT =
+      "{\"inputs\":[{\"name\":\"" + StandInModel.TENSOR + "\",\"datatype\":\"FP32\",\"shape\":[4],";
+  private static final String BINARY = INPUT + "\"parameters\":{\"binary_data_size\":16}}]}";
+
+  private final PlainHttpClient http;
   private final GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub grpc;
-  private final List<String> nodes;
+  private int posted;
 
-  /**
-   * Creates a client of the entry node's ports.
-   *
-   * @param nodes the names of the nodes, after which their models are named
-   */
-  public WarmUpClient(InetSocketAddress http, Channel grpc, List<String> nodes) {
-    this.http = http;
+  /** Creates a client of the entry node's ports. */
+  public WarmUpClient(InetSocketAddress http, Channel grpc) {
+    this.http = new PlainHttpClient(http, TIMEOUT);
     this.grpc = GRPCInferenceServiceGrpc.newBlockingStub(grpc);
-    this.nodes = List.copyOf(nodes);
   }
 
   /** Returns the name of the model that a node's engine serves. */
@@ -55,34 +58,63 @@ public final class WarmUpClient {
   }
 
   /**
-   * Sends each kind of request for each node's models. Takes a new connection, because a node that
-   * has just started accepts many.
+   * Sends the requests of a route for a model of {@link #ENTRY} or {@link #HOLDER}.
    *
-   * @param number makes the prompts differ from those of other rounds
+   * @param number chooses the form of the requests, and makes their texts differ
    */
-  public void sendRound(int number) throws IOException {
-    for (int i = 0; i < nodes.size(); i++) {
-      String node = nodes.get(i);
-      post("/v1/chat/completions", CHAT.formatted(chatModel(node), number, PROMPT), false);
-      post("/v2/models/" + node + "/infer", TENSORS, i == nodes.size() - 1);
-      var unused =
-          grpc.withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS).modelInfer(tensors(node));
+  public void send(Route route, String node, int number) throws IOException {
+    switch (route) {
+      case CHAT -> sendChat(node, number);
+      case TASK -> sendText(node, number);
+      case TENSORS -> sendTensors(node, number);
     }
   }
 
-  /** Reads the whole response, so that the JDK reuses the connection unless this is the last. */
-  private void post(String path, String json, boolean last) throws IOException {
-    URI address = URI.create("http://" + NetUtil.toSocketAddressString(http) + path);
-    HttpURLConnection call = (HttpURLConnection) address.toURL().openConnection(Proxy.NO_PROXY);
-    call.setConnectTimeout((int) TIMEOUT.toMillis());
-    call.setReadTimeout((int) TIMEOUT.toMillis());
-    call.setRequestProperty("Content-Type", "application/json");
-    call.setRequestProperty("Accept-Encoding", "gzip");
-    call.setRequestProperty("Connection", last ? "close" : "keep-alive");
-    call.setDoOutput(true);
-    call.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
-    try (InputStream response = call.getInputStream()) {
-      response.transferTo(OutputStream.nullOutputStream());
+  private void sendChat(String node, int number) throws IOException {
+    String messages = "[{\"role\":\"user\",\"content\":\"" + number + WORDS.repeat(24) + "\"}]";
+    post(
+        "/v1/chat/completions",
+        JSON,
+        "{\"model\":\""
+            + chatModel(node)
+            + "\",\"stream\":true,\"max_tokens\":2,\"messages\":"
+            + messages
+            + "}");
+  }
+
+  private void sendText(String node, int number) throws IOException {
+    String text = '"' + WORDS.repeat(1 + number % 11) + number + '"';
+    String input = number % 2 == 0 ? "[" + text + "]" : text;
+    String format = number % 5 == 1 ? ", \"encoding_format\": \"base64\"" : "";
+    post(
+        "/v1/embeddings",
+        JSON,
+        "{\"model\": \""
+            + StandInModel.embedderOf(node)
+            + "\", \"input\": "
+            + input
+            + format
+            + "}");
+  }
+
+  private void sendTensors(String node, int number) throws IOException {
+    String path = "/v2/models/" + node + "/infer";
+    if (number % 4 == 1) {
+      post(
+          path,
+          "Inference-Header-Content-Length: " + BINARY.length() + "\r\n",
+          BINARY + "\0".repeat(16));
+    } else {
+      post(path, JSON, INPUT + "\"data\":[0.5,1,-2.25," + number + "]}]}");
+    }
+    var unused =
+        grpc.withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS).modelInfer(tensors(node));
+  }
+
+  private void post(String path, String type, String body) throws IOException {
+    http.post(http.encode(path, type + HEADERS.get(posted % HEADERS.size()), body));
+    if (++posted % SHORT_CONNECTION_REQUESTS == 0 && posted < REQUESTS_ON_SHORT_CONNECTIONS) {
+      http.close();
     }
   }
 
@@ -96,5 +128,10 @@ public final class WarmUpClient {
                 .addShape(4))
         .addRawInputContents(ByteString.copyFrom(new byte[4 * Float.BYTES]))
         .build();
+  }
+
+  @Override
+  public void close() throws IOException {
+    http.close();
   }
 }
