@@ -105,6 +105,26 @@ class TensorValuesTest {
   }
 
   @Test
+  void roundsNumbersNextToATieAsJavaDoes() throws Exception {
+    for (String number :
+        List.of(
+            "1.00000017881393432617187499",
+            "1.000000178813934326171875",
+            "7.038531e-26",
+            "9007199254740993.0",
+            "9007199254740993.000000000000000000001",
+            "2.2250738585072011e-308",
+            "7.1e-46")) {
+      assertThat(Float.parseFloat(echo(Datatype.FP32, "[" + number + "]").get(0).asText()))
+          .as(number)
+          .isEqualTo(Float.parseFloat(number));
+      assertThat(echo(Datatype.FP64, "[" + number + "]").get(0).asDouble())
+          .as(number)
+          .isEqualTo(Double.parseDouble(number));
+    }
+  }
+
+  @Test
   void rejectsUnpairedSurrogates() throws Exception {
     assertThat(echo(Datatype.BYTES, "[\"a\\u0000ß😀\", \"\\ud83d\\ude00\", \"\"]"))
         .hasToString("[\"a\\u0000ß😀\",\"😀\",\"\"]");
