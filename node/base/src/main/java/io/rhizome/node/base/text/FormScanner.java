@@ -2,6 +2,7 @@
 package io.rhizome.node.base.text;
 
 import com.linecorp.armeria.common.MediaType;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.search.AbstractSearchProcessorFactory;
 import io.rhizome.node.protocol.MalformedException;
@@ -122,16 +123,32 @@ public final class FormScanner {
     return new String(bytes, start, end - start, StandardCharsets.UTF_8);
   }
 
+  /**
+   * Finds a text of at least two characters in linear time. Knuth-Morris-Pratt takes a call for
+   * each byte, so it runs only behind a match of the first two.
+   */
   private int find(String ascii, int from) throws MalformedException {
-    var search =
-        AbstractSearchProcessorFactory.newKmpSearchProcessorFactory(
-            ascii.getBytes(StandardCharsets.US_ASCII));
-    int last =
-        Unpooled.wrappedBuffer(bytes).forEachByte(from, length - from, search.newSearchProcessor());
-    if (last < 0) {
-      throw new MalformedException("the form ends before its closing boundary; send all of it");
+    byte[] wanted = ascii.getBytes(StandardCharsets.US_ASCII);
+    var search = AbstractSearchProcessorFactory.newKmpSearchProcessorFactory(wanted);
+    ByteBuf body = Unpooled.wrappedBuffer(bytes);
+    for (int at = findPair(wanted, from); at >= 0; at = findPair(wanted, at + wanted.length + 1)) {
+      int window = Math.min(2 * wanted.length, length - at);
+      int last = body.forEachByte(at, window, search.newSearchProcessor());
+      if (last >= 0) {
+        return last + 1 - wanted.length;
+      }
     }
-    return last + 1 - ascii.length();
+    throw new MalformedException("the form ends before its closing boundary; send all of it");
+  }
+
+  /** Returns the next offset of a text's first two bytes, or -1. */
+  private int findPair(byte[] wanted, int from) {
+    for (int at = from; at < length - 1; at++) {
+      if (bytes[at] == wanted[0] && bytes[at + 1] == wanted[1]) {
+        return at;
+      }
+    }
+    return -1;
   }
 
   private boolean hasAt(int offset, String ascii) {
