@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.ShortBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import javax.sound.sampled.AudioFormat;
@@ -166,19 +167,39 @@ public final class Recording {
     data.order(format.isBigEndian() ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN);
     int channels = format.getChannels();
     int bits = format.getSampleSizeInBits();
+    if (isSigned(format) && bits == Short.SIZE) {
+      return mono(data.asShortBuffer(), length, channels);
+    }
+    boolean floats = isFloat(format);
+    boolean signed = isSigned(format);
     float[] samples = new float[length];
     for (int i = 0; i < length; i++) {
       double sum = 0;
       for (int channel = 0; channel < channels; channel++) {
-        if (isFloat(format)) {
+        if (floats) {
           sum += requireSound(data.getFloat(), i);
-        } else if (isSigned(format)) {
+        } else if (signed) {
           sum += readSigned(data, bits / 8) / (double) (1L << (bits - 1));
         } else {
           sum += (data.get() & 0xff) / UNSIGNED_MIDDLE - 1;
         }
       }
       samples[i] = (float) (sum / channels);
+    }
+    return samples;
+  }
+
+  /** Reads the usual samples of 16 bits, several times as fast as the other formats. */
+  private static float[] mono(ShortBuffer data, int length, int channels) {
+    float[] samples = new float[length];
+    for (int channel = 0; channel < channels; channel++) {
+      for (int i = 0; i < length; i++) {
+        samples[i] += data.get(i * channels + channel);
+      }
+    }
+    float loudest = (float) channels * -Short.MIN_VALUE;
+    for (int i = 0; i < length; i++) {
+      samples[i] /= loudest;
     }
     return samples;
   }

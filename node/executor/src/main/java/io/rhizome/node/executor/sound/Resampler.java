@@ -61,12 +61,24 @@ final class Resampler {
     return normalised;
   }
 
+  /** Keeps four sums, because each addition must wait for the last one to the same sum. */
   private static float apply(float[] filter, float[] samples, int centre) {
     int first = centre - filter.length / 2;
-    float sum = 0;
-    for (int i = Math.max(0, -first); i < filter.length && first + i < samples.length; i++) {
-      sum += filter[i] * samples[first + i];
+    int end = Math.min(filter.length, samples.length - first);
+    int i = Math.max(0, -first);
+    float a = 0;
+    float b = 0;
+    float c = 0;
+    float d = 0;
+    for (; i < end - 3; i += 4) {
+      a += filter[i] * samples[first + i];
+      b += filter[i + 1] * samples[first + i + 1];
+      c += filter[i + 2] * samples[first + i + 2];
+      d += filter[i + 3] * samples[first + i + 3];
     }
-    return sum;
+    for (; i < end; i++) {
+      a += filter[i] * samples[first + i];
+    }
+    return a + b + c + d;
   }
 }

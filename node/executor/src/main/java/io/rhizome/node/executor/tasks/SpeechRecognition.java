@@ -159,7 +159,7 @@ final class SpeechRecognition implements ModelTask {
     return new RowCost(RowCost.rowsWithin((long) SECONDS_PER_CALL * rate, samples), 0);
   }
 
-  /** Scales samples to a mean of 0 and a deviation of 1; silence stays silence. */
+  /** Scales samples in place to a mean of 0 and a deviation of 1; silence stays silence. */
   private float[] normalise(float[] samples) {
     if (!normalised) {
       return samples;
@@ -171,12 +171,13 @@ final class SpeechRecognition implements ModelTask {
       square += (double) sample * sample;
     }
     mean /= samples.length;
-    double deviation = Math.sqrt(square / samples.length - mean * mean + 1e-7);
-    float[] changed = new float[samples.length];
+    // In 32 bits, as in transformers, the processor scales many samples at once.
+    float centre = (float) mean;
+    float deviation = (float) Math.sqrt(square / samples.length - mean * mean + 1e-7);
     for (int i = 0; i < samples.length; i++) {
-      changed[i] = (float) ((samples[i] - mean) / deviation);
+      samples[i] = (samples[i] - centre) / deviation;
     }
-    return changed;
+    return samples;
   }
 
   private String transcribe(Tensor logits, int recording) throws InferenceException {
