@@ -7,9 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Reads the coefficients of a JPEG (ITU-T T.81, annexes F and G), or only checks them. Each scan
@@ -38,7 +36,10 @@ final class JpegScans {
   private final boolean keeps;
   private final ByteBuffer in;
   final List<Component> components = new ArrayList<>();
-  private final Map<Integer, Bits.Table> tables = new HashMap<>();
+
+  /** The Huffman tables by the byte that names them. */
+  private final Bits.Table[] tables = new Bits.Table[1 << Byte.SIZE];
+
   private final List<Scan> scans = new ArrayList<>();
   private final int[][] quantisation = new int[16][];
   private int maxAcross;
@@ -131,7 +132,7 @@ final class JpegScans {
         case JpegFile.SOS -> new Scan(segment).begin();
         case JpegFile.DHT -> {
           while (segment.hasRemaining()) {
-            tables.put(segment.get() & 0xff, new Bits.Table(segment));
+            tables[segment.get() & 0xff] = new Bits.Table(segment);
           }
         }
         case JpegFile.APP14 -> ycbcr = segment.get(JpegFile.ADOBE_TRANSFORM) != 0;
@@ -193,7 +194,7 @@ final class JpegScans {
   /** A pass over the image, with some bits of some coefficients. */
   private final class Scan {
     private final Bits bits = new Bits(in.duplicate());
-    private final Map<Integer, Bits.Table> ownTables = Map.copyOf(tables);
+    private final Bits.Table[] ownTables = tables.clone();
     private final int interval = restartInterval;
     private final List<Component> members = new ArrayList<>();
     private final List<Integer> selectors = new ArrayList<>();
@@ -295,7 +296,7 @@ final class JpegScans {
       int at = keeps ? members.get(member).block(row, column) : 0;
       int[] steps = members.get(member).steps;
       if (first == 0 && earlierShift > 0) {
-        into[at] = (short) (into[at] | bits.unsigned(1) << shift);
+        into[at] = (short) (into[at] | bits.bit() << shift);
       } else if (first == 0) {
         previousMeans[member] += bits.signed(bits.symbol(table(selectors.get(member) >> 4)));
         into[at] = (short) checked(previousMeans[member] << shift, steps[0]);
@@ -358,8 +359,7 @@ final class JpegScans {
       for (int left = zeros; position <= last; position++) {
         int known = into[at + position];
         if (known != 0) {
-          into[at + position] =
-              (short) (known + Integer.signum(known) * (bits.unsigned(1) << shift));
+          into[at + position] = (short) (known + Integer.signum(known) * (bits.bit() << shift));
         } else if (left-- == 0) {
           break;
         }
@@ -382,7 +382,7 @@ final class JpegScans {
     }
 
     private Bits.Table table(int id) throws IOException {
-      Bits.Table table = ownTables.get(id);
+      Bits.Table table = ownTables[id];
       if (table == null) {
         throw new IOException("a Huffman table is missing");
       }
@@ -418,18 +418,30 @@ final class JpegScans {
       this.in = in;
     }
 
+    private void fill() throws IOException {
+      if (left == 0) {
+        current = in.get();
+        left = Byte.SIZE;
+        if (current == -1 && in.get() != 0) {
+          throw new IOException("a scan ends early");
+        }
+      }
+    }
+
+    int bit() throws IOException {
+      fill();
+      left--;
+      return current >> left & 1;
+    }
+
     int unsigned(int count) throws IOException {
       int value = 0;
-      for (int i = 0; i < count; i++) {
-        if (left == 0) {
-          current = in.get();
-          left = Byte.SIZE;
-          if (current == -1 && in.get() != 0) {
-            throw new IOException("a scan ends early");
-          }
-        }
-        left--;
-        value = value << 1 | (current >> left & 1);
+      for (int missing = count; missing > 0; ) {
+        fill();
+        int taken = Math.min(missing, left);
+        left -= taken;
+        missing -= taken;
+        value = value << taken | (current >> left & ((1 << taken) - 1));
       }
       return value;
     }
@@ -445,7 +457,7 @@ final class JpegScans {
       int shorter = 0;
       for (byte codes : table.counts) {
         int count = codes & 0xff;
-        rank = rank << 1 | unsigned(1);
+        rank = rank << 1 | bit();
         if (rank < count) {
           return table.symbols[shorter + rank] & 0xff;
         }
