@@ -45,17 +45,28 @@ public final class NeighbourResampling {
     float[][] upper = new float[image.channels()][image.width()];
     float[][] lower = new float[image.channels()][image.width()];
     float[][] resized = new float[image.channels()][height * width];
+    boolean keepsSize = height == image.height() && width == image.width();
     for (int y = 0; y < height; y++) {
       Between rows = Between.of(y, image.height(), height);
       image.readRow(rows.first, upper);
-      image.readRow(rows.second, lower);
+      if (!keepsSize) {
+        image.readRow(rows.second, lower);
+      }
       for (int c = 0; c < resized.length; c++) {
-        for (int x = 0; x < width; x++) {
-          resized[c][y * width + x] =
-              rows.down(columns[x].across(upper[c]), columns[x].across(lower[c]));
+        if (keepsSize) {
+          System.arraycopy(upper[c], 0, resized[c], y * width, width);
+        } else {
+          interpolate(rows, columns, upper[c], lower[c], resized[c], y * width);
         }
       }
     }
     return resized;
+  }
+
+  private static void interpolate(
+      Between rows, Between[] columns, float[] upper, float[] lower, float[] into, int start) {
+    for (int x = 0; x < columns.length; x++) {
+      into[start + x] = rows.down(columns[x].across(upper), columns[x].across(lower));
+    }
   }
 }

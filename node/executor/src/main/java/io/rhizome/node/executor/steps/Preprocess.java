@@ -320,7 +320,7 @@ public final class Preprocess {
       }
       for (int c = 0; c < row.length; c++) {
         if (inside) {
-          multiply(row[c], factor);
+          scale(row[c], factor, 0);
           System.arraycopy(row[c], 0, line, left, image.width());
         }
         into.put(start + (c * seen.height() + y) * seen.width(), inside ? line : gray);
@@ -329,38 +329,38 @@ public final class Preprocess {
     into.position(start + row.length * (int) seen.pixels());
   }
 
-  private static void multiply(float[] samples, float factor) {
+  /** Java computes a loop of this form for many samples at once. */
+  private static void scale(float[] samples, float factor, float offset) {
     for (int x = 0; x < samples.length; x++) {
-      samples[x] *= factor;
+      samples[x] = samples[x] * factor + offset;
     }
   }
 
   /** Writes the kept pixels row by row. A letterbox has them in its middle. */
   private void put(float[][] channels, Rectangle kept, ImageSize seen, FloatBuffer into) {
-    int height = kept.height;
-    int width = kept.width;
-    int top = (height - seen.height()) / 2;
-    int left = (width - seen.width()) / 2;
-    int outer = channelsFirst ? channels.length : 1;
-    int inner = channelsFirst ? 1 : channels.length;
-    float[] line = new float[seen.width() * inner];
-    for (int o = 0; o < outer; o++) {
-      for (int row = top; row < top + seen.height(); row++) {
-        int columns = row >= 0 && row < height ? width : 0;
-        int start = row * width;
-        for (int c = o; c < o + inner; c++) {
-          float[] samples = channels[c];
-          double factor = factors[c];
-          double offset = offsets[c];
-          for (int at = c - o, column = left; at < line.length; at += inner, column++) {
-            float sample =
-                column >= 0 && column < columns ? samples[start + column] : Letterbox.GRAY;
-            line[at] = (float) (sample * factor + offset);
+    int top = (kept.height - seen.height()) / 2;
+    int left = (kept.width - seen.width()) / 2;
+    int columns = Math.min(kept.width, seen.width());
+    int start = into.position();
+    float[] line = new float[seen.width()];
+    for (int c = 0; c < channels.length; c++) {
+      for (int y = 0; y < seen.height(); y++) {
+        Arrays.fill(line, Letterbox.GRAY);
+        if (top + y >= 0 && top + y < kept.height) {
+          int from = (top + y) * kept.width + Math.max(0, left);
+          System.arraycopy(channels[c], from, line, Math.max(0, -left), columns);
+        }
+        scale(line, (float) factors[c], (float) offsets[c]);
+        if (channelsFirst) {
+          into.put(start + (c * seen.height() + y) * line.length, line);
+        } else {
+          for (int x = 0; x < line.length; x++) {
+            into.put(start + (y * line.length + x) * channels.length + c, line[x]);
           }
         }
-        into.put(line);
       }
     }
+    into.position(start + channels.length * (int) seen.pixels());
   }
 
   /** Accumulates the steps. Folds scale and normalize into one factor and offset per channel. */
