@@ -384,6 +384,10 @@ final class TextTokenizer implements AutoCloseable {
    * @param utf8 valid UTF-8
    */
   Portion beginning(ByteBuffer utf8, int tokens) {
+    if (utf8.remaining() <= withMargin(tokens)) {
+      // Counting would tokenize the text twice, and could hardly shorten it.
+      return new Portion(decode(utf8, utf8.position(), utf8.limit()), 0, true);
+    }
     ByteBuffer rest = utf8.duplicate();
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     CharBuffer piece = CharBuffer.allocate(Math.min(PIECE_CHARS, rest.remaining()));
@@ -444,7 +448,13 @@ final class TextTokenizer implements AutoCloseable {
   }
 
   private int countTokens(String piece) {
-    return tokenizer.encode(piece, false, false).getIds().length;
+    TokenizersLibrary library = TokenizersLibrary.LIB;
+    long encoding = library.encode(tokenizer.getHandle(), piece, false);
+    try {
+      return library.getTokenIds(encoding).length;
+    } finally {
+      library.deleteEncoding(encoding);
+    }
   }
 
   private static long maxChars(int tokens) {
