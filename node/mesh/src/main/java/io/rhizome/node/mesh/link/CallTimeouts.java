@@ -48,6 +48,11 @@ public final class CallTimeouts implements ClientInterceptor {
   /** An upload is assumed to last as long as it would at 16 kbit/s. */
   private static final long UPLOAD_NANOS_PER_BYTE = 500_000;
 
+  /**
+   * A transfer has ended after this long without a sign of it. A piece takes 0.6 s at 64 kbit/s.
+   */
+  private static final long TRANSFER_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final long LAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Supplier<LinkProfile> link;
@@ -92,6 +97,11 @@ public final class CallTimeouts implements ClientInterceptor {
       return Liveness.Use.CALL;
     }
     return standingCalls.get() > 0 ? Liveness.Use.STREAM : Liveness.Use.IDLE;
+  }
+
+  /** True if a call is open, and a large message has lately been on its way in either direction. */
+  public boolean isTransferring(long nowNanos) {
+    return waitingCalls.get() > 0 && nowNanos - transferNanos < TRANSFER_PAUSE_NANOS;
   }
 
   /** True if a large write may still be on its way. Call it on the channel's event loop. */

@@ -9,7 +9,6 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.ssl.SslHandler;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.outbound.Tunnels;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The time-outs of one connection between nodes: to connect, for the TLS handshake, and for a
  * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
  * which does not count the bytes of an incomplete frame as a sign of life. It reports the trouble
- * of an outbound connection to its {@link PathWatch}.
+ * of an outbound connection to its {@link PathWatch}, and installs the {@link PacedFlowController}.
  *
  * <p>It ticks each second while anybody waits for the peer. Otherwise it sleeps until a ping may be
  * due.
@@ -56,6 +55,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   private int ticksUntilTimer;
   private @Nullable ChannelHandlerContext http;
   private boolean tlsSeen;
+  private boolean paced;
   private int pauseLimitSeconds;
 
   private ConnectionTimeouts(
@@ -117,6 +117,17 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   public void handlerAdded(ChannelHandlerContext context) {
     if (context.channel().isActive()) {
       startTicks(context);
+      paceOnceConnected(context);
+    }
+  }
+
+  /** gRPC adds its HTTP/2 handler after the TLS handshake, and tells no handler in front of it. */
+  private void paceOnceConnected(ChannelHandlerContext context) {
+    ChannelHandlerContext added =
+        paced ? null : context.pipeline().context(Http2ConnectionHandler.class);
+    if (added != null) {
+      paced = true;
+      var unused = PacedFlowController.of(added);
     }
   }
 
@@ -193,6 +204,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof ByteBuf bytes) {
+      paceOnceConnected(context);
       countSkippedTicks(context);
       liveness.onRead(bytes.readableBytes());
       if (calls != null) {
@@ -272,11 +284,9 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     ping(socket.pipeline().context(Http2ConnectionHandler.class));
   }
 
-  /** Sends empty settings, which every peer acknowledges. gRPC reserves real pings for itself. */
   private static void ping(@Nullable ChannelHandlerContext http) {
-    if (http != null && http.handler() instanceof Http2ConnectionHandler handler) {
-      var unused = handler.encoder().writeSettings(http, new Http2Settings(), http.newPromise());
-      http.flush();
+    if (http != null) {
+      PacedFlowController.of(http).ping();
     }
   }
 }

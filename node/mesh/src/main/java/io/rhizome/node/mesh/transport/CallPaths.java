@@ -94,9 +94,7 @@ final class CallPaths implements FailoverCall.Paths {
           && (path.isDirect() || countCircuits() <= PathRanking.MAX_RELAYS)) {
         tried.add(path);
         PeerConnection made =
-            options.getOption(MeshChannels.UNSHARED)
-                ? driver.pool().getUnshared(nowNanos, path, lane)
-                : driver.pool().get(nowNanos, path, lane);
+            driver.pool().choose(nowNanos, path, lane, options.getOption(MeshChannels.UNSHARED));
         if (made != null) {
           connection = made;
           attempt.onConnection(made);
@@ -272,7 +270,7 @@ final class CallPaths implements FailoverCall.Paths {
     stopWaiting();
     if (connection != null) {
       driver.onAnswered(connection, startedNanos);
-      if (lane == Lane.REQUESTS && followsPath) {
+      if ((lane == Lane.REQUESTS || lane == Lane.INTERACTIVE) && followsPath) {
         driver.timePathIfDue(connection);
       }
     }

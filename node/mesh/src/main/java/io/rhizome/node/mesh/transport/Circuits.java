@@ -38,7 +38,7 @@ public final class Circuits {
   private static final int MAX = 2_048;
 
   /** One circuit for each lane. */
-  private static final int PER_MEMBER = 3;
+  private static final int PER_MEMBER = Lane.values().length;
 
   /** The time for both ends to connect, beyond the round trips of their links. */
   private static final Duration CONNECT_TIME = Duration.ofSeconds(5);

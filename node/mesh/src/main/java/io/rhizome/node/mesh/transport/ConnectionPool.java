@@ -108,6 +108,26 @@ final class ConnectionPool implements AutoCloseable {
   }
 
   /**
+   * Returns the connection for a new call; null unless both nodes of the path are usable.
+   *
+   * @param unshared the call's option {@link MeshChannels#UNSHARED}. Bulk data is in no hurry, and
+   *     further connections would only give it more of the link.
+   */
+  @Nullable PeerConnection choose(long nowNanos, PeerPath path, Lane lane, boolean unshared) {
+    Lane first = lane == Lane.INTERACTIVE ? Lane.REQUESTS : lane;
+    PeerConnection shared =
+        unshared && lane != Lane.BULK
+            ? getUnshared(nowNanos, path, first)
+            : get(nowNanos, path, first);
+    if (lane != Lane.INTERACTIVE || shared == null || !shared.isTransferring(nowNanos)) {
+      return shared;
+    }
+    // Overtaking on the shared connection is quicker than waiting for a handshake.
+    PeerConnection own = get(nowNanos, path, lane);
+    return own != null && own.channel().getState(true) == ConnectivityState.READY ? own : shared;
+  }
+
+  /**
    * Returns the connection over one path; null unless both its nodes are usable. Direct requests
    * and bulk data stay on the calling event loop. Other traffic has one connection for all loops.
    */
@@ -120,7 +140,7 @@ final class ConnectionPool implements AutoCloseable {
    * packet but its own. A further connection is used only once it is ready. If all are busy, the
    * call shares one of them, since the usual connection may have a backlog of streams.
    */
-  @Nullable PeerConnection getUnshared(long nowNanos, PeerPath path, Lane lane) {
+  private @Nullable PeerConnection getUnshared(long nowNanos, PeerPath path, Lane lane) {
     PeerConnection usual = get(nowNanos, path, lane);
     if (usual == null
         || !isFar(usual, lane)
@@ -319,11 +339,13 @@ final class ConnectionPool implements AutoCloseable {
         });
   }
 
-  /** Returns the time since bytes last came from a peer in a lane; the maximum if none did. */
-  long silentNanos(NodeId peer, Lane lane) {
+  /** Implements {@link MeshChannels#silentNanos}. */
+  long silentNanos(NodeId peer) {
     long nowNanos = loops.runtime().nanos();
     return connections.entrySet().stream()
-        .filter(entry -> entry.getKey().lane() == lane && entry.getKey().path().peer().equals(peer))
+        .filter(
+            entry ->
+                entry.getKey().lane() != Lane.CONTROL && entry.getKey().path().peer().equals(peer))
         .mapToLong(entry -> entry.getValue().silentNanos(nowNanos))
         .min()
         .orElse(Long.MAX_VALUE);

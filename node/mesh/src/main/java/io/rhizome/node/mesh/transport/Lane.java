@@ -6,9 +6,15 @@ public enum Lane {
   /** Small messages that keep the mesh together, such as those of policy and placement. */
   CONTROL,
 
-  /** The requests of clients, and their answers. */
+  /**
+   * Requests of the class interactive, and their answers. They use the connections of {@link
+   * #REQUESTS} unless those carry a large message, so that a rare one finds an open connection.
+   */
+  INTERACTIVE,
+
+  /** Requests of the class standard, and their answers. */
   REQUESTS,
 
-  /** Models, and the items and results of jobs. */
+  /** Requests of the class batch, models, and the items and results of jobs. */
   BULK
 }

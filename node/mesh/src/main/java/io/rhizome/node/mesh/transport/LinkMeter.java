@@ -24,8 +24,23 @@ final class LinkMeter extends ChannelDuplexHandler {
   /** The size of an HTTP/2 ping under TLS. Every message is larger. */
   private static final int PING_BYTES = 39;
 
+  /**
+   * The markers of a transfer and their acknowledgements look like pings, but are no background
+   * traffic. A transfer has less than one of them for this many bytes.
+   */
+  private static final int BYTES_PER_MARKER = 2_048;
+
+  /** Bounds the real pings that go uncounted after a transfer. */
+  private static final int MAX_TRANSFER_BYTES = 8 * BYTES_PER_MARKER;
+
+  /** A smaller read or write is no part of a transfer. */
+  private static final int PACKET_BYTES = 1_000;
+
   private final LinkTraffic.Counters link;
   private boolean answered;
+
+  /** The bytes of transfers that no marker has been set against. */
+  private int transferBytes;
 
   private LinkMeter(LinkTraffic.Counters link) {
     this.link = link;
@@ -78,8 +93,15 @@ final class LinkMeter extends ChannelDuplexHandler {
   }
 
   private void countIfPing(ByteBuf bytes) {
-    if (bytes.isReadable() && bytes.readableBytes() <= PING_BYTES) {
-      link.background().onPing(bytes.readableBytes());
+    int size = bytes.readableBytes();
+    if (size >= PACKET_BYTES) {
+      transferBytes = Math.min(MAX_TRANSFER_BYTES, transferBytes + size);
+    } else if (size > 0 && size <= PING_BYTES) {
+      if (transferBytes >= BYTES_PER_MARKER) {
+        transferBytes -= BYTES_PER_MARKER;
+      } else {
+        link.background().onPing(size);
+      }
     }
   }
 

@@ -164,13 +164,14 @@ public final class MeshChannels implements AutoCloseable {
    */
   public <Q, R> @Nullable ClientCall<Q, R> newAttempt(
       NodeId peer,
+      Lane lane,
       MethodDescriptor<Q, R> method,
       CallOptions options,
       AttemptPath path,
       RelayRule rule) {
     return isUsable(peer)
         ? new FailoverCall<>(
-            method, options, new CallPaths(driver, peer, Lane.REQUESTS, options, path, rule))
+            method, options, new CallPaths(driver, peer, lane, options, path, rule))
         : null;
   }
 
@@ -219,11 +220,11 @@ public final class MeshChannels implements AutoCloseable {
   }
 
   /**
-   * Returns the time since bytes last came from a peer in a lane; {@link Long#MAX_VALUE} if none
-   * did.
+   * Returns the time since bytes last came from a peer, apart from control traffic; {@link
+   * Long#MAX_VALUE} if none did.
    */
-  public long silentNanos(NodeId peer, Lane lane) {
-    return driver.pool().silentNanos(peer, lane);
+  public long silentNanos(NodeId peer) {
+    return driver.pool().silentNanos(peer);
   }
 
   /** Reports whether a member's key answers a new connection at any of its addresses. */

@@ -174,6 +174,11 @@ final class PeerConnection implements PathWatch {
     return calls.use();
   }
 
+  /** True if a new call would share the connection with a large message. */
+  boolean isTransferring(long nowNanos) {
+    return calls.isTransferring(nowNanos) && isReady();
+  }
+
   /** Returns the time since the connection last had a call. */
   long idleNanos(long nowNanos) {
     if (use() != Liveness.Use.IDLE) {

@@ -24,7 +24,6 @@ import io.rhizome.node.policy.enrollment.Enrollments;
 import io.rhizome.node.policy.origins.FarEnrollments;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -113,8 +112,7 @@ final class DirectoryClient implements FarMembers.Directory {
 
   @Override
   public boolean isInUse(NodeId node) {
-    return Arrays.stream(Lane.values())
-        .anyMatch(lane -> lane != Lane.CONTROL && channels.silentNanos(node, lane) < IN_USE_NANOS);
+    return channels.silentNanos(node) < IN_USE_NANOS;
   }
 
   /** The members that can be asked. The order stays the same, so that one connection is enough. */

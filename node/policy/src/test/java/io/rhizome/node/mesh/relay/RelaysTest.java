@@ -273,7 +273,7 @@ class RelaysTest {
 
   @Test
   void eachLaneHasItsOwnCircuitWhichEndsWithItsConnection() throws Exception {
-    for (Lane lane : Lane.values()) {
+    for (Lane lane : List.of(Lane.CONTROL, Lane.REQUESTS, Lane.BULK)) {
       var answer = caller.call(lane, ONCE);
       arrived.take().answer(1);
       answer.get();
@@ -282,6 +282,28 @@ class RelaysTest {
 
     caller.channels.close();
     await(() -> first.relays.circuits() == 0);
+  }
+
+  @Test
+  void anInteractiveCallSharesAnIdleConnectionAndGetsItsOwnBesideATransfer() throws Exception {
+    var alone = caller.call(Lane.INTERACTIVE, ONCE);
+    arrived.take().answer(1);
+    alone.get();
+    assertThat(first.relays.circuits()).isEqualTo(1);
+
+    var unused = caller.call(Lane.REQUESTS, ONCE);
+    var unanswered = arrived.take();
+    await(
+        () -> {
+          var large = caller.call(Lane.REQUESTS, ONCE);
+          arrived.take().answer(100_000);
+          large.get();
+          var beside = caller.call(Lane.INTERACTIVE, ONCE);
+          arrived.take().answer(1);
+          beside.get();
+          return first.relays.circuits() == 2;
+        });
+    unanswered.answer(1);
   }
 
   @Test
@@ -328,7 +350,12 @@ class RelaysTest {
     AttemptPath path = new AttemptPath();
     var call =
         caller.channels.newAttempt(
-            target.id, ModelServiceGrpc.getFetchChunkMethod(), REPEATABLE, path, RelayRule.ANY);
+            target.id,
+            Lane.REQUESTS,
+            ModelServiceGrpc.getFetchChunkMethod(),
+            REPEATABLE,
+            path,
+            RelayRule.ANY);
     var answer =
         ClientCalls.futureUnaryCall(
             Objects.requireNonNull(call), FetchChunkRequest.getDefaultInstance());

@@ -35,6 +35,7 @@ import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.prompts.CacheReport;
 import java.io.IOException;
 import java.io.InputStream;
@@ -89,7 +90,8 @@ public final class GrpcForwarder implements Forwarder {
     Context previous = Context.ROOT.attach();
     try {
       ClientCall<byte[], InputStream> call =
-          newCall(to, RawMessages.FORWARD_INFER, options.withStreamTracerFactory(tracker), result);
+          newCall(
+              to, hop, RawMessages.FORWARD_INFER, options.withStreamTracerFactory(tracker), result);
       if (call == null) {
         return () -> {};
       }
@@ -105,9 +107,19 @@ public final class GrpcForwarder implements Forwarder {
 
   /** Returns null, after reporting it to the attempt, if the peer is not a usable member. */
   private <Q, R> @Nullable ClientCall<Q, R> newCall(
-      NodeId to, MethodDescriptor<Q, R> method, CallOptions options, Failures attempt) {
+      NodeId to,
+      HopMetadata hop,
+      MethodDescriptor<Q, R> method,
+      CallOptions options,
+      Failures attempt) {
+    Lane lane =
+        switch (Priority.ofLevel(hop.priority())) {
+          case INTERACTIVE -> Lane.INTERACTIVE;
+          case STANDARD -> Lane.REQUESTS;
+          case BATCH -> Lane.BULK;
+        };
     ClientCall<Q, R> call =
-        channels.newAttempt(to, method, options, attempt.path(), attempt::checkRelay);
+        channels.newAttempt(to, lane, method, options, attempt.path(), attempt::checkRelay);
     if (call == null) {
       attempt.onBroken("left the mesh", false);
     }
@@ -137,6 +149,7 @@ public final class GrpcForwarder implements Forwarder {
       ClientCall<StreamRequest, StreamResponse> call =
           newCall(
               to,
+              hop,
               ForwardServiceGrpc.getStreamMethod(),
               options.withStreamTracerFactory(failures),
               result);
@@ -179,7 +192,7 @@ public final class GrpcForwarder implements Forwarder {
 
   @Override
   public long silentNanos(NodeId peer) {
-    return channels.silentNanos(peer, Lane.REQUESTS);
+    return channels.silentNanos(peer);
   }
 
   @Override
