@@ -8,11 +8,11 @@ import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Scale;
 import java.util.List;
 
-/** Compares jobs with a script, and with requests. */
+/** Compares jobs with a script, and with requests. Times queries beside bulk data. */
 public final class WideBench extends MeshBenchmark<MeshRow.Mesh> {
   /** Creates the benchmark. A quick run is the same as a full one. */
   public WideBench(Scale scale) {
-    super(scale, List.of(new TableJobRow(), new TextJobRow()));
+    super(scale, List.of(new TableJobRow(), new TextJobRow(), new QueryBesideBatchRow()));
   }
 
   @Override
@@ -23,7 +23,7 @@ public final class WideBench extends MeshBenchmark<MeshRow.Mesh> {
   @Override
   protected List<String> introduction() {
     return List.of(
-        "Each row has a new node with default settings, whose job store is closed. A job's time is that of",
+        "Each job has a new node with default settings, whose job store is closed. A job's time is that of",
         "`job submit --wait` and `job results` into a file, each in its own process. Rows:");
   }
 
@@ -31,7 +31,8 @@ public final class WideBench extends MeshBenchmark<MeshRow.Mesh> {
   public List<Figure> closingFigures(Findings found) {
     return List.of(
         found.reported("job", "job.ratio").against("a script with pandas", Figure.Better.LOWER),
-        found.reported("job_texts", "job_texts.ratio"));
+        found.reported("job_texts", "job_texts.ratio"),
+        found.reported("thin", "thin.slowest_s"));
   }
 
   @Override
@@ -39,6 +40,8 @@ public final class WideBench extends MeshBenchmark<MeshRow.Mesh> {
     return List.of(
         found.none("wrong", "job.wrong", "job_texts.wrong"),
         found.reported("job_s", "job.job_s"),
-        found.reported("job_texts_s", "job_texts.job_s"));
+        found.reported("job_texts_s", "job_texts.job_s"),
+        found.none("thin_failed", "thin.failed"),
+        found.reported("thin_batch_s", "thin.batch_s"));
   }
 }
