@@ -54,14 +54,25 @@ public final class TextReader extends Reader {
   /** Counts the characters between control characters together, since a table has millions. */
   private void advance(char[] read, int from, int end) throws NotTextException {
     int counted = from;
-    for (int i = from; i < end; i++) {
-      if (read[i] <= '\r' || i == end - 1) {
-        column += i - counted;
-        previous = i == counted ? previous : read[i - 1];
-        advance(read[i]);
-        counted = i + 1;
+    while (counted < end) {
+      int next = findControl(read, counted, end - 1);
+      column += next - counted;
+      previous = next == counted ? previous : read[next - 1];
+      advance(read[next]);
+      counted = next + 1;
+    }
+  }
+
+  /**
+   * Returns the index of the next character that may end a line or be zero, or else {@code last}.
+   */
+  private static int findControl(char[] read, int from, int last) {
+    for (int i = from; i < last; i++) {
+      if (read[i] <= '\r') {
+        return i;
       }
     }
+    return last;
   }
 
   private void advance(char next) throws NotTextException {

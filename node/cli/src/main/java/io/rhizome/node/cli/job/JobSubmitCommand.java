@@ -23,6 +23,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -50,6 +51,9 @@ import picocli.CommandLine.Spec;
         "Run a model on every item of an input. Resumes the upload if the connection " + "breaks.")
 final class JobSubmitCommand implements Callable<Integer> {
   private static final long METADATA_SECONDS = 30;
+
+  /** The check of a smaller file is too short for a job store to open meanwhile. */
+  private static final long ANNOUNCED_BYTES = 4 << 20;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -178,24 +182,8 @@ final class JobSubmitCommand implements Callable<Integer> {
     if (fresh && !dryRun) {
       err.println("job " + wanted.getId() + "; if this is interrupted, resume with --id");
     }
-    try (NodeClient client = node.connect();
-        JobInput items =
-            JobInputs.open(
-                input,
-                column,
-                () -> matrixColumns(client),
-                System.in,
-                () -> metadata(client),
-                err::println)) {
-      warnIfUnknown(client, err);
-      JobInfo accepted =
-          new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
-              .send(
-                  wanted,
-                  truncate || !inputType.isEmpty()
-                      ? new InputWithOptions(items, truncate, inputType)
-                      : items,
-                  fresh);
+    try (NodeClient client = node.connect()) {
+      JobInfo accepted = upload(client, wanted, fresh, err);
       if (!finishBy.isEmpty() && accepted.getFinishByMillis() == 0) {
         err.println("warning: --finish-by has no effect: the job was submitted without it before");
       }
@@ -211,6 +199,31 @@ final class JobSubmitCommand implements Callable<Integer> {
         return accepted.getLate() ? ExitStatus.FAILED : 0;
       }
       return wait ? JobWatchCommand.watch(client, accepted.getId(), json, spec) : 0;
+    }
+  }
+
+  private JobInfo upload(NodeClient client, JobSpec wanted, boolean fresh, PrintWriter err)
+      throws IOException, StatusException, InterruptedException {
+    JobUpload upload =
+        new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println));
+    if (new File(input).length() >= ANNOUNCED_BYTES) {
+      upload.announce(wanted);
+    }
+    try (JobInput items =
+        JobInputs.open(
+            input,
+            column,
+            () -> matrixColumns(client),
+            System.in,
+            () -> metadata(client),
+            err::println)) {
+      warnIfUnknown(client, err);
+      return upload.send(
+          wanted,
+          truncate || !inputType.isEmpty()
+              ? new InputWithOptions(items, truncate, inputType)
+              : items,
+          fresh);
     }
   }
 

@@ -32,17 +32,21 @@ record TableRows(SavedTable table) implements TextRows {
   /** Opens a table's rows, each with the text that the function makes of its cells. */
   static Cursor open(SavedTable table, Function<List<String>, String> text) throws IOException {
     SavedTable.Cursor rows = table.open();
-    return new Cursor() {
-      @Override
-      public @Nullable Row next() throws IOException {
-        SavedTable.Row row = rows.next();
-        return row == null ? null : new Row(row.line(), row.cells(), text.apply(row.cells()), "");
-      }
+    Cursor direct =
+        new Cursor() {
+          @Override
+          public @Nullable Row next() throws IOException {
+            SavedTable.Row row = rows.next();
+            return row == null
+                ? null
+                : new Row(row.line(), row.cells(), text.apply(row.cells()), "");
+          }
 
-      @Override
-      public void close() throws IOException {
-        rows.close();
-      }
-    };
+          @Override
+          public void close() throws IOException {
+            rows.close();
+          }
+        };
+    return new ReadAheadCursor(direct);
   }
 }

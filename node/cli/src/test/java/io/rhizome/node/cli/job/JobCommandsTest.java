@@ -250,6 +250,16 @@ class JobCommandsTest {
   }
 
   @Test
+  void announcesOnlyALargeFileBeforeItChecksIt() throws Exception {
+    assertThat(job("submit", "digits", file(ITEM), "--id", "a").status()).isZero();
+    assertThat(node.jobs.announcements()).isZero();
+
+    String large = file("[{" + " ".repeat(4 << 20));
+    assertThat(job("submit", "digits", large, "--id", "b").err()).contains("is one JSON array");
+    assertThat(node.jobs.announcements()).isEqualTo(1);
+  }
+
+  @Test
   void submitResumesAfterABrokenConnection() throws Exception {
     node.jobs.breakAt(2);
 

@@ -29,6 +29,7 @@ public final class FakeJobs implements Jobs {
   private final SortedMap<JobId, Kept> accepted = new TreeMap<>();
   private @Nullable JobException failure;
   private int breaksAt = Integer.MAX_VALUE;
+  private int announcements;
   private int maxItems = Integer.MAX_VALUE;
   private Runnable onStatus = () -> {};
 
@@ -264,6 +265,16 @@ public final class FakeJobs implements Jobs {
         job.open = false;
       }
     }
+  }
+
+  @Override
+  public synchronized void expectUpload() {
+    announcements++;
+  }
+
+  /** The number of uploads that clients have announced. */
+  public synchronized int announcements() {
+    return announcements;
   }
 
   @Override
