@@ -3,6 +3,7 @@
 
 import collections
 import io
+import string
 import tempfile
 import unittest
 import zipfile
@@ -16,6 +17,7 @@ import numpy
 import onnx
 import onnxruntime
 import torch
+import transformer_models
 import transformers
 from job import Job, UnsupportedError
 from networks import Network, Tensors, to_arrays
@@ -98,6 +100,25 @@ class NetworksTest(unittest.TestCase):
 
         self.assertFalse(job.fused_file.exists())
         self.assert_quantizes(job.onnx_file, network, draw_pixels)
+
+    def test_clip_becomes_one_file_that_embeds_texts_or_images(self) -> None:
+        letters = [letter + end for end in ("", "</w>") for letter in string.ascii_lowercase]
+        vocabulary = {word: i for i, word in enumerate([*letters, "<|startoftext|>", "<|endoftext|>"])}
+        text = {**SIZES, "vocab_size": len(vocabulary), "bos_token_id": len(letters), "eos_token_id": len(letters) + 1}
+        config = transformers.CLIPConfig(text_config=text, vision_config=SIZES, projection_dim=16)
+        model, tokenizer = transformers.CLIPModel(config).eval(), transformers.CLIPTokenizer(vocabulary, [])
+        job = self.new_job(self.folder / "clip")
+        for part in (model, tokenizer, transformers.CLIPImageProcessor()):
+            part.save_pretrained(job.source)
+
+        transformer_models.convert(job)
+
+        tokens, pixels = tokenizer(["a cat"], return_tensors="pt")["input_ids"], torch.randn(2, 3, 224, 224)
+        right = model(input_ids=tokens, pixel_values=pixels)
+        for images, vectors in [(torch.zeros(1, 3, 1, 1), right.text_embeds), (pixels, right.image_embeds)]:
+            given = run(job.onnx_file, {"input_ids": tokens, "pixel_values": images})
+            unit = given / numpy.linalg.norm(given, axis=1, keepdims=True)
+            numpy.testing.assert_allclose(unit, vectors.detach(), atol=1e-5)
 
     def test_a_program_that_names_a_gpu_is_converted(self) -> None:
         model, example, saved = nn.Linear(4, 3).eval(), torch.randn(2, 4), io.BytesIO()
