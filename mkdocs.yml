@@ -61,6 +61,7 @@ nav:
       - guides/install.md
       - guides/home.md
       - guides/own-model.md
+      - guides/apps.md
       - guides/cameras.md
       - guides/tiers.md
       - guides/kubernetes.md
@@ -120,6 +121,7 @@ nav:
           - reference/placement.md
           - reference/rollouts.md
           - reference/routing.md
+          - reference/fallback.md
           - reference/sites.md
           - reference/links.md
           - reference/fleet.md

@@ -131,6 +131,34 @@ final class GuidesIT {
   }
 
   @Test
+  void apps() throws IOException {
+    Path apps = installed("RHIZOME_GUIDES_APPS");
+    Path engines = installed("RHIZOME_REAL_ENGINES");
+    PageCommands.savePrograms(root.resolve("docs/guides/apps.md"), home);
+    Files.writeString(
+        Files.createDirectory(home.resolve("texts")).resolve("pump.txt"),
+        "Lunch is at noon.\n\nClean the filter of the pump every week.\n\nThe pump is blue.");
+    type(
+        "export PATH=%s/apps/bin:$PATH:%s/llama/bin".formatted(apps, engines),
+        "export PIP_NO_INDEX=1 HAYSTACK_TELEMETRY_ENABLED=False LITELLM_LOCAL_MODEL_COST_MAP=True",
+        "export LLAMA_ARG_THREADS=1",
+        "cp %s/smol-q8.gguf small.gguf; ln small.gguf large.gguf".formatted(engines),
+        "rhizome up &");
+    reader
+        .replace("pull hf://", "push --python %1$s/net/bin/python %1$s/hub/".formatted(apps))
+        .before("^rhizome engine add", command -> repeat("cat llama.log", "listening"));
+
+    assertThat(follow("apps"))
+        .containsPattern("(?s)(source: Clean the filter.*){3}")
+        .containsSubsequence("answered by large", "answered by small", "fall back to small");
+    for (String framework : List.of("langchain", "llamaindex", "haystack", "litellm")) {
+      assertThat(
+              type("(cat with_%s.py; echo 'print(f\"<{best}>\")') | python".formatted(framework)))
+          .containsPattern("(?s)\\w.*<Clean the filter every week.>");
+    }
+  }
+
+  @Test
   void cameras() throws IOException {
     activatePython();
     assertThat(ProgramHost.missing("ffmpeg", "mosquitto", "mosquitto_sub")).isEmpty();

@@ -44,4 +44,14 @@ final class PageCommands {
     }
     return commands;
   }
+
+  /** Saves each {@code python} block whose first line is a comment with the name of a file. */
+  static void savePrograms(Path page, Path directory) throws IOException {
+    for (MatchResult block : CODE_BLOCK.matcher(Files.readString(page)).results().toList()) {
+      String first = block.group(2).lines().findFirst().orElse("");
+      if (block.group(1).equals("python") && first.matches("# \\w+\\.py")) {
+        Files.writeString(directory.resolve(first.substring(2)), block.group(2));
+      }
+    }
+  }
 }
