@@ -320,7 +320,7 @@ public final class Preprocess {
       }
       for (int c = 0; c < row.length; c++) {
         if (inside) {
-          scale(row[c], factor, 0);
+          multiply(row[c], factor);
           System.arraycopy(row[c], 0, line, left, image.width());
         }
         into.put(start + (c * seen.height() + y) * seen.width(), inside ? line : gray);
@@ -329,10 +329,16 @@ public final class Preprocess {
     into.position(start + row.length * (int) seen.pixels());
   }
 
-  /** Java computes a loop of this form for many samples at once. */
-  private static void scale(float[] samples, float factor, float offset) {
+  private static void multiply(float[] samples, float factor) {
     for (int x = 0; x < samples.length; x++) {
-      samples[x] = samples[x] * factor + offset;
+      samples[x] *= factor;
+    }
+  }
+
+  /** Computes in 64 bits, so that each sample is rounded once. */
+  private static void scale(float[] samples, double factor, double offset) {
+    for (int x = 0; x < samples.length; x++) {
+      samples[x] = (float) (samples[x] * factor + offset);
     }
   }
 
@@ -350,7 +356,7 @@ public final class Preprocess {
           int from = (top + y) * kept.width + Math.max(0, left);
           System.arraycopy(channels[c], from, line, Math.max(0, -left), columns);
         }
-        scale(line, (float) factors[c], (float) offsets[c]);
+        scale(line, factors[c], offsets[c]);
         if (channelsFirst) {
           into.put(start + (c * seen.height() + y) * line.length, line);
         } else {
