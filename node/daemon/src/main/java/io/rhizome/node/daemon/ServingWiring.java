@@ -28,11 +28,13 @@ import io.rhizome.node.mesh.transport.Lane;
 import io.rhizome.node.mesh.transport.RelayRule;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.download.ModelPorts;
 import io.rhizome.node.models.download.ModelSource;
 import io.rhizome.node.models.loading.SlowedVersions;
 import io.rhizome.node.models.names.ModelNames;
+import io.rhizome.node.models.names.ModelNames.Target;
 import io.rhizome.node.models.support.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
 import io.rhizome.node.observability.telemetry.Metrics;
@@ -49,11 +51,13 @@ import io.rhizome.node.serving.dispatch.forward.GrpcForwarder;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.store.Manifest;
 import io.rhizome.store.release.Release;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -113,7 +117,12 @@ final class ServingWiring {
             new Serving.Dependencies(
                 cluster.id,
                 cluster.membership,
-                new AbsentHolders(cluster.members.sightings()),
+                new MissingModels(
+                    cluster.membership,
+                    new AbsentHolders(cluster.members.sightings()),
+                    cluster.membership.far()),
+                this::manifestOf,
+                new ParserThreads(cluster.loops, cluster.blocking)::execute,
                 local.models(),
                 local.executor(),
                 forwarder,
@@ -136,7 +145,7 @@ final class ServingWiring {
     manifests =
         new ManifestResolver(
             local.models(), local.source(), cluster.signing, cluster.membership, serving.missing());
-    serving.missing().setFarMembers(cluster.membership.far());
+
     serving.missing().watch(policy.store());
     names = ModelNames.watching(policy.store(), serving::holders);
     served =
@@ -167,6 +176,10 @@ final class ServingWiring {
                 local.executor()::gpus,
                 registry -> features.forEach(feature -> feature.addMetrics(registry)),
                 tracing));
+  }
+
+  private CompletableFuture<Manifest> manifestOf(String model, long version) {
+    return served.manifestOf(new Target(model, version));
   }
 
   /** Ticks the request path, more often while requests or probes need it. */

@@ -29,11 +29,13 @@ import io.rhizome.node.mesh.feature.PublicService;
 import io.rhizome.node.mesh.identity.MeshTls;
 import io.rhizome.node.mesh.identity.OperatorProofs;
 import io.rhizome.node.mesh.link.LinkTraffic;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.mesh.transport.MeshChannels;
 import io.rhizome.node.mesh.transport.MeshServer;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.decisions.Decisions;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.policy.InMemoryPolicyStore;
@@ -280,7 +282,14 @@ final class WarmUpWiring {
               new Serving.Dependencies(
                   id,
                   membership,
-                  new AbsentHolders(new Sightings(membership, mesh::isNode, runtime::wallMillis)),
+                  new MissingModels(
+                      membership,
+                      new AbsentHolders(
+                          new Sightings(membership, mesh::isNode, runtime::wallMillis)),
+                      FarMembers.none()),
+                  (wanted, version) ->
+                      CompletableFuture.failedFuture(new UnsupportedOperationException()),
+                  (large, task) -> task.run(),
                   model,
                   model,
                   new GrpcForwarder(channels, inFlight),

@@ -39,19 +39,17 @@ public final class MissingModels {
 
   private final Supplier<MembershipView> membership;
   private final AbsentHolders absent;
+  private final FarMembers far;
   private volatile Set<Named> named = Set.of();
-  private volatile FarMembers far = FarMembers.none();
+
   private volatile UnaryOperator<String> shownName = UnaryOperator.identity();
 
   private record Named(String model, long version) {}
 
-  public MissingModels(Supplier<MembershipView> membership, AbsentHolders absent) {
+  public MissingModels(Supplier<MembershipView> membership, AbsentHolders absent, FarMembers far) {
     this.membership = membership;
     this.absent = absent;
-  }
-
-  public void setFarMembers(FarMembers members) {
-    far = members;
+    this.far = far;
   }
 
   /** Finds the holders that a leaf does not follow. Ask it before taking a model for missing. */

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Imports, repairs, exports and looks up the models of one node. Start reading at {@link
- * io.rhizome.node.models.Models}; {@code ModelImport} accepts pushes, and {@code ModelExports}
- * serves the downloads of peers. Its parts, each of which uses only those before it, are {@code
- * support}, {@code store}, {@code loading} and {@code download}. None depends on gRPC.
+ * The models of the mesh: their files ({@code store}, {@code download}, {@code bundles}), what
+ * their {@code names} stand for ({@code decisions}), and which nodes hold them ({@code placement},
+ * {@code rollout}).
+ *
+ * <p>This package imports, repairs, exports and looks up the models of one node. Start reading at
+ * {@link io.rhizome.node.models.Models}; {@code ModelImport} accepts pushes, and {@code
+ * ModelExports} serves the downloads of peers. Its parts, each of which uses only those before it,
+ * are {@code support}, {@code store}, {@code loading} and {@code download}. None depends on gRPC.
  *
  * <p>A request for a model without a holder: {@code MissingModels} -> {@code AbsentHolders}.
  *

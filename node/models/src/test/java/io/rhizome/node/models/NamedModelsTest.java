@@ -69,7 +69,8 @@ class NamedModelsTest {
                 policy.store(), model -> model.equals("prod") ? holdersOfProd : Holders.NONE),
             new MissingModels(
                 members::view,
-                new AbsentHolders(new Sightings(members::view, node -> true, () -> 0))));
+                new AbsentHolders(new Sightings(members::view, node -> true, () -> 0)),
+                FarMembers.none()));
   }
 
   @AfterEach

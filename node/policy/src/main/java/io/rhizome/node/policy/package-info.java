@@ -7,6 +7,11 @@
  * once committed it is a {@link io.rhizome.node.policy.PolicyRecord}, and versions count records:
  * 1, 2, 3, without a gap. Atomix appears in {@code policy.raft} only.
  *
+ * <p>The subpackages replicate policy ({@code quorum}, {@code raft}, {@code follower}), verify it
+ * ({@code origins}) and define its documents ({@code resources}). They also apply it to members
+ * ({@code enrollment}, {@code join}, {@code pairing}, {@code revocations}), clients ({@code
+ * access}), {@code routing} and {@code sites}.
+ *
  * <p>A write: {@code PolicyService} -> {@code NodePolicyStore}, which answers once its watchers
  * have the change. On a follower: {@code FollowerPolicyStore} -> a voter's {@code
  * PolicyFeedService}. On a voter: {@code AtomixPolicyStore} -> {@code Proposer} -> Raft, through

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The faults that features report to operators. Depends on no other package of the daemon. Start
+ * The faults that features report to operators. Depends on no other package of the node. Start
  * reading at {@link io.rhizome.node.base.problem.Problem}.
  */
 @NullMarked

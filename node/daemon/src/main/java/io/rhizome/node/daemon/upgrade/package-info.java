@@ -5,7 +5,7 @@
  * io.rhizome.store.release}.
  *
  * <p>Start reading at {@link io.rhizome.node.daemon.upgrade.UpgradeFeature}, and then {@code
- * UpgradeDriver}. Of other features, it uses only the messages of {@code transfer}.
+ * UpgradeDriver}. It gets releases through {@code models}.
  *
  * <p>The old release: {@code UpgradeDriver} -> {@code ReleaseSwitch} -> {@code Releases}, {@code
  * ReleaseDirectory} and {@code Turns}. The command line's {@code Loader} then starts {@code

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Batch jobs: their gRPC service and routes, and the adapters between the module {@code node/jobs}
- * and the daemon, which reach the peers of the site and other sites, and run items as requests.
- * Start reading at {@link io.rhizome.node.jobs.batch.JobsFeature}.
+ * Batch jobs: their gRPC service and routes, and the adapters with which the other packages of jobs
+ * reach the peers of the site and other sites, and run items as requests. Start reading at {@link
+ * io.rhizome.node.jobs.batch.JobsFeature}.
  *
  * <p>A job item: {@code JobService} -> {@code TenantJobs} -> {@code SiteJobs} -> {@code
  * JobAcceptor} -> {@code MajorityReplicator} -> the {@code Journal} of a majority; later {@code

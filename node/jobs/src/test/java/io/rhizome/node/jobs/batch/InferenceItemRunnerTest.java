@@ -25,9 +25,11 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.download.ModelSource;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.store.ModelUse;
@@ -121,7 +123,14 @@ class InferenceItemRunnerTest {
         new Serving.Dependencies(
             SELF,
             InferenceItemRunnerTest::alone,
-            new AbsentHolders(new Sightings(InferenceItemRunnerTest::alone, node -> true, () -> 0)),
+            new MissingModels(
+                InferenceItemRunnerTest::alone,
+                new AbsentHolders(
+                    new Sightings(InferenceItemRunnerTest::alone, node -> true, () -> 0)),
+                FarMembers.none()),
+            (wanted, version) ->
+                CompletableFuture.failedFuture(new UnsupportedOperationException()),
+            (large, task) -> task.run(),
             nothing,
             nothing,
             nothing,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The code that nodes of release 0.6 need from this module. The next release deletes this package
- * and the calls to it. Only the features use it.
+ * and the calls to it.
  */
 @NullMarked
 package io.rhizome.node.models.previous;

@@ -40,7 +40,7 @@ public final class ApplyWarnings {
    * when a Site leaves the zone that a Route needs.
    *
    * @param policy the policy before the change
-   * @param nodes all admitted nodes; if they are unknown, an empty list leaves out the checks
+   * @param nodes all enrolled nodes; if they are unknown, an empty list leaves out the checks
    */
   public static List<String> of(
       List<ResourceDocument> documents, PolicySnapshot policy, List<FleetNode> nodes) {

@@ -14,7 +14,6 @@ import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.Weights;
-import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.store.ReadyModels;
 import io.rhizome.node.policy.access.AccessException;
@@ -110,13 +109,15 @@ public final class Serving {
   private final ServingContext context;
   private final ServingContext unobserved;
   private volatile boolean paused;
-  private volatile @Nullable Sharing sharing;
+  private final Sharing sharing;
 
   /**
    * The components that serving depends on.
    *
    * @param membership the current gossip membership
-   * @param absent the models of the nodes that are away
+   * @param missing knows the models that no usable node serves
+   * @param manifests finds the manifest of a model's version, to share a large request
+   * @param parsers see {@link io.rhizome.node.base.runtime.ParserThreads#execute}
    * @param models this node's models
    * @param forwarder sends requests to peers
    * @param onUnreachable called, on any thread, with each peer that could not be reached
@@ -128,7 +129,9 @@ public final class Serving {
   public record Dependencies(
       NodeId self,
       Supplier<MembershipView> membership,
-      AbsentHolders absent,
+      MissingModels missing,
+      BiFunction<String, Long, CompletableFuture<Manifest>> manifests,
+      BiConsumer<Boolean, Runnable> parsers,
       ReadyModels models,
       Executor executor,
       Forwarder forwarder,
@@ -181,7 +184,7 @@ public final class Serving {
             clock.getAsLong());
     this.payloads = new RouterPayloads(self, routing, peers, clock);
     this.membership = dependencies.membership();
-    this.missing = new MissingModels(membership, dependencies.absent());
+    this.missing = dependencies.missing();
     this.engineNames =
         new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
     missing.showNamesBy(engineNames::shownName);
@@ -219,6 +222,7 @@ public final class Serving {
             true,
             counters);
     this.unobserved = context.unobserved();
+    this.sharing = new Sharing(this, dependencies.manifests(), dependencies.parsers());
   }
 
   /** Returns what is known of the models that no usable node serves. */
@@ -346,18 +350,6 @@ public final class Serving {
     return inbound.forEngine().message().body().length + STREAM_BYTES;
   }
 
-  /**
-   * Shares large requests among holders from now on.
-   *
-   * @param manifests finds the manifest of a model's version, here or at a holder
-   * @param parsers see {@link io.rhizome.node.base.runtime.ParserThreads#execute}
-   */
-  public void shareWith(
-      BiFunction<String, Long, CompletableFuture<Manifest>> manifests,
-      BiConsumer<Boolean, Runnable> parsers) {
-    sharing = new Sharing(this, manifests, parsers);
-  }
-
   /** Parts are not shared again, and neither are requests that no client waits for. */
   private @Nullable Sharing sharingOf(ServingContext node) {
     return node.outcomes().equals(counters) ? sharing : null;
@@ -368,9 +360,7 @@ public final class Serving {
    * whole.
    */
   public List<NodeId> sharers(Request request) {
-    return Optional.ofNullable(sharing)
-        .flatMap(shares -> shares.findHolders(request, limits(request)))
-        .stream()
+    return sharing.findHolders(request, limits(request)).stream()
         .flatMap(holders -> holders.offers(view(request)).stream())
         .map(SharePlan.Offer::holder)
         .toList();

@@ -63,11 +63,6 @@ public final class Ingress {
   public Ingress(Dependencies parts) {
     this.parts = parts;
     this.openInference = new OpenInferenceRequests(parts);
-    parts
-        .serving()
-        .shareWith(
-            (model, version) -> parts.served().manifestOf(new Target(model, version)),
-            parts.threads()::execute);
   }
 
   /** Shows the sampler the requests that it wants, from now on. */

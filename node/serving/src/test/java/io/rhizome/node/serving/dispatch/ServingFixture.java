@@ -21,8 +21,10 @@ import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.models.AbsentHolders;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.store.ModelUse;
 import io.rhizome.node.models.store.ReadyModel;
 import io.rhizome.node.models.store.ReadyModels;
@@ -133,7 +135,10 @@ final class ServingFixture {
   /** The trace context of subsequent requests. */
   @Nullable TraceContext caller;
 
-  /** The versions that may answer the next requests instead of the first. */
+  /** The manifest of every model, which decides whether its requests are shared. */
+  CompletableFuture<Manifest> manifest =
+      CompletableFuture.failedFuture(new UnsupportedOperationException());
+
   ServingFixture() {
     this(null);
   }
@@ -154,7 +159,12 @@ final class ServingFixture {
             new Serving.Dependencies(
                 SELF,
                 this::membership,
-                new AbsentHolders(new Sightings(this::membership, node -> true, () -> 0)),
+                new MissingModels(
+                    this::membership,
+                    new AbsentHolders(new Sightings(this::membership, node -> true, () -> 0)),
+                    FarMembers.none()),
+                (name, version) -> manifest,
+                (large, task) -> task.run(),
                 models,
                 new FakeExecutor(),
                 new Wires(),

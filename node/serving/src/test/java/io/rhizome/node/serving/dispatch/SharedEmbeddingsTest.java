@@ -44,8 +44,7 @@ class SharedEmbeddingsTest {
 
   @BeforeEach
   void attachEnginesAtTwoPeers() {
-    mesh.serving.shareWith(
-        (name, version) -> new CompletableFuture<>(), (large, task) -> task.run());
+    mesh.manifest = new CompletableFuture<>();
     EngineModel model = EngineModel.named("digits").withOrigin(ModelOrigin.of(WEIGHTS));
     for (NodeId peer : List.of(A, B)) {
       mesh.holds(peer, Member.Status.ALIVE, EngineResidency.of("digits", "", "at " + peer, model));

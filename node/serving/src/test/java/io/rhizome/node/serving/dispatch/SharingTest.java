@@ -63,7 +63,7 @@ class SharingTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final ServingFixture mesh = new ServingFixture(null, 1 << 30);
-  private Manifest model =
+  private final Manifest model =
       new Manifest(
           "digits",
           1,
@@ -78,8 +78,7 @@ class SharingTest {
 
   @BeforeEach
   void holdTheModelAtTwoPeers() {
-    mesh.serving.shareWith(
-        (name, version) -> CompletableFuture.completedFuture(model), (large, task) -> task.run());
+    mesh.manifest = CompletableFuture.completedFuture(model);
     mesh.holds(A, Member.Status.ALIVE, 1);
     mesh.holds(B, Member.Status.ALIVE, 1);
   }
@@ -227,7 +226,7 @@ class SharingTest {
 
   @Test
   void aModelWithoutATaskRunsWhole() {
-    model = PLAIN;
+    mesh.manifest = CompletableFuture.completedFuture(PLAIN);
     send(TEXTS);
 
     assertThat(mesh.sent).hasSize(1);

@@ -34,9 +34,11 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.jobs.batch.JobEndpoints;
 import io.rhizome.node.jobs.batch.TenantJobs;
 import io.rhizome.node.mesh.identity.OperatorProofs;
+import io.rhizome.node.mesh.members.FarMembers;
 import io.rhizome.node.mesh.members.Sightings;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.download.ModelSource;
 import io.rhizome.node.models.names.ModelNames;
 import io.rhizome.node.models.placement.PlacementEndpoints;
@@ -197,7 +199,13 @@ final class RestFixture implements AutoCloseable {
             new Serving.Dependencies(
                 SELF,
                 none::membership,
-                new AbsentHolders(new Sightings(none::membership, node -> true, () -> 0)),
+                new MissingModels(
+                    none::membership,
+                    new AbsentHolders(new Sightings(none::membership, node -> true, () -> 0)),
+                    FarMembers.none()),
+                (wanted, wantedVersion) ->
+                    CompletableFuture.failedFuture(new UnsupportedOperationException()),
+                (large, task) -> task.run(),
                 none,
                 executor,
                 none,
