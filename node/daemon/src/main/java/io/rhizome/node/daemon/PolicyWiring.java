@@ -249,10 +249,6 @@ final class PolicyWiring {
     quorum.handOver();
   }
 
-  private void keepCopy(List<NodeId> voting, PolicyImage image) {
-    quorum.keepCopy(voting, image);
-  }
-
   private PolicyImage policyForRecovery(NodeId caller) {
     return votingRights.accepts(caller)
         ? farEnrollments.addTo(trustedPolicy()).select(key -> true)
@@ -322,8 +318,8 @@ final class PolicyWiring {
           return AtomixPolicyStore.start(
               VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
                   .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
-                  .backedBy(this::keepCopy, this::countPossibleVoters, reserve::release)
-                  .verifiedBy(verifier, this::trustedPolicy),
+                  .backedBy(this::countPossibleVoters, reserve::release)
+                  .verifiedBy(verifier),
               new FencedTransport(voters, epochs, label),
               rules,
               thread,

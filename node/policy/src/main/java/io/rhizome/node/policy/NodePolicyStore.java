@@ -53,7 +53,8 @@ public final class NodePolicyStore implements PolicyStore {
     this.leastVersion = leastVersion;
     this.errors = new WriteErrors(names, nanoTime);
     this.scheduler = scheduler;
-    this.stop = replica.watch(replica.snapshot().version(), watchers.relay());
+    this.stop =
+        replica.watch(replica.snapshot().version(), PolicyWatcher.onChange(watchers::onChange));
   }
 
   @Override

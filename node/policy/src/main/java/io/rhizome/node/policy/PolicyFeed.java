@@ -32,6 +32,14 @@ public final class PolicyFeed {
     watchers.onChange();
   }
 
+  /** Publishes a state even if it is older, as after a recovery. */
+  public void replace(PolicyImage next) {
+    synchronized (this) {
+      image = next;
+    }
+    watchers.onChange();
+  }
+
   /** As {@link PolicyStore#watch}. */
   public Runnable watch(long after, PolicyWatcher watcher) {
     return watchers.add(after, watcher);

@@ -42,4 +42,19 @@ public interface PolicyWatcher {
           }
         });
   }
+
+  /** Returns a watcher that runs an action at each change. */
+  static PolicyWatcher onChange(Runnable action) {
+    return new PolicyWatcher() {
+      @Override
+      public void onRecord(PolicyRecord record) {
+        action.run();
+      }
+
+      @Override
+      public void onSnapshot(PolicySnapshot now) {
+        action.run();
+      }
+    };
+  }
 }

@@ -53,21 +53,6 @@ final class PolicyWatchers {
     completeWaiters();
   }
 
-  /** Returns a watcher that passes another store's changes on to {@link #onChange}. */
-  PolicyWatcher relay() {
-    return new PolicyWatcher() {
-      @Override
-      public void onRecord(PolicyRecord record) {
-        onChange();
-      }
-
-      @Override
-      public void onSnapshot(PolicySnapshot now) {
-        onChange();
-      }
-    };
-  }
-
   /** Completes once every watcher has processed a version. Complete it to end the wait. */
   CompletableFuture<Void> delivered(long version) {
     Waiter waiter = new Waiter(version, new CompletableFuture<>());

@@ -4,11 +4,10 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicySource.Voting;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The policy store of a node that is, or is becoming, a voter. Thread-safe; only {@link #close}
- * blocks.
+ * A node's Raft replica of policy, which only its {@code FollowerPolicyStore} reads. Thread-safe;
+ * only {@link #close} blocks.
  */
 public interface VotingPolicyStore extends PolicyStore {
   /** Completes when this node has its vote and has applied what it knows to be committed. */
@@ -25,17 +24,8 @@ public interface VotingPolicyStore extends PolicyStore {
    */
   boolean beganAfresh();
 
-  /**
-   * Returns whether the voter has failed, such as on a full disk, or refuses its log. It may run
-   * again later.
-   */
+  /** Returns whether the voter has failed, such as on a full disk. It may run again later. */
   boolean hasStopped();
-
-  /** Shows readers a committed state that came from another voter, unless they have a newer one. */
-  void show(PolicyImage committed);
-
-  /** Lets the follower whose states are shown confirm the age of policy; null ends that. */
-  void takeAgeFrom(@Nullable PolicyStore follower);
 
   /**
    * Removes a voter. The leader refuses unless it finds that voter dead or needless itself.

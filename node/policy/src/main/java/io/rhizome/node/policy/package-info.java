@@ -13,10 +13,11 @@
  * access}), {@code routing} and {@code sites}.
  *
  * <p>A write: {@code PolicyService} -> {@code NodePolicyStore}, which answers once its watchers
- * have the change. On a follower: {@code FollowerPolicyStore} -> a voter's {@code
- * PolicyFeedService}. On a voter: {@code AtomixPolicyStore} -> {@code Proposer} -> Raft, through
+ * have the change. Then {@code FollowerPolicyStore} -> the node's own voter, or another's {@code
+ * PolicyFeedService}. At the voter: {@code AtomixPolicyStore} -> {@code Proposer} -> Raft, through
  * {@code RaftDispatcher} -> {@code PolicyReplica} -> {@code PolicyMachine}. The change spreads:
- * {@code PolicyPublisher} -> {@code PolicyFeed} -> a {@code FollowerStream} to each follower.
+ * {@code PolicyPublisher} -> the {@code FollowerPolicyStore} of the voter's node -> a {@code
+ * FollowerStream} to each other follower.
  */
 @NullMarked
 package io.rhizome.node.policy;

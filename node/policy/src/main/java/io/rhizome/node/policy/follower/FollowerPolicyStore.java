@@ -18,10 +18,12 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.VotingPolicyStore;
 import io.rhizome.node.policy.time.LastConfirmed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -29,16 +31,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The policy store of a non-voting node. Streams changes from one voter at a time, and accepts them
- * from voters or by {@link #adopt}, and only if they pass {@link VerifiedMachine}. Saves a copy, so
- * that the node can start while no voter is reachable. Drives {@link FollowerState}. That state and
- * the copy are confined to {@code thread}.
+ * The policy that a node acts on. Streams changes from one voter at a time, and accepts them from
+ * voters or by {@link #adopt}, and only if they pass {@link VerifiedMachine}. Saves a copy, so that
+ * the node can start while no voter is reachable. Drives {@link FollowerState}. That state and the
+ * copy are confined to {@code thread}.
+ *
+ * <p>A node that votes follows its {@link OwnVoter}, with or without a majority, and takes its role
+ * from it. While that voter is behind, has stopped or has a false log, the store follows the
+ * others.
  *
  * <p>Voters send history record by record. The store neither shows nor saves the states that it
  * passes on the way to the version that its voter announced; see {@link CatchUp}. A store without a
@@ -64,7 +71,9 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   private final PolicySource source;
 
-  /** Null for a store {@link #inMemory}. */
+  /**
+   * Null for the store of a {@link FullPolicyFetcher}, which follows the whole policy in memory.
+   */
   private final @Nullable ImageFile file;
 
   private final FullPolicyFetcher withheld;
@@ -96,6 +105,12 @@ public final class FollowerPolicyStore implements PolicyStore {
   private long savedAtNanos;
   private @Nullable Runnable cancelStream;
   private @Nullable Stream stream;
+  private volatile @Nullable OwnVoter own;
+  private Runnable stopOwn = () -> {};
+
+  /** True while the own voter takes the place of a stream. */
+  private volatile boolean followsOwn;
+
   private boolean ticking = true;
   private boolean closed;
 
@@ -126,7 +141,14 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.withheld =
         new FullPolicyFetcher(
             source,
-            known -> inMemory(source, known, PolicyImage.EMPTY, thread, nanoTime, random),
+            known ->
+                new FollowerPolicyStore(
+                    source,
+                    null,
+                    new FollowerCopy(known, PolicyImage.EMPTY),
+                    thread,
+                    nanoTime,
+                    random),
             thread);
     this.file = file;
     this.thread = thread;
@@ -140,18 +162,6 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.voters = saved.voters();
     following.onVoters(voters);
     thread.execute(this::tick);
-  }
-
-  /** Starts a store that follows the whole policy from an image on, and saves nothing. */
-  public static FollowerPolicyStore inMemory(
-      PolicySource source,
-      List<NodeId> voters,
-      PolicyImage image,
-      ScheduledExecutorService thread,
-      LongSupplier nanoTime,
-      RandomGenerator random) {
-    return new FollowerPolicyStore(
-        source, null, new FollowerCopy(voters, image), thread, nanoTime, random);
   }
 
   /** Writes the copy that the next store on this file loads. */
@@ -177,6 +187,118 @@ public final class FollowerPolicyStore implements PolicyStore {
           "the copy of policy on disk is damaged and will be fetched again: {}", e.getMessage());
       return FollowerCopy.EMPTY;
     }
+  }
+
+  /** Follows the voter in this process from now on. Completes once its state was read. */
+  public CompletionStage<Void> follow(NodeId self, VotingPolicyStore voter) {
+    return CompletableFuture.runAsync(
+        () -> {
+          forgetOwnVoter();
+          following.onOwnVoter(self);
+          own = new OwnVoter(voter, source.verifier());
+          stopOwn =
+              voter.watch(
+                  voter.snapshot().version(),
+                  PolicyWatcher.onChange(() -> post(this::readOwnVoter)));
+          readOwnVoter();
+        },
+        this::post);
+  }
+
+  /**
+   * Notices that the own voter has stopped, runs again, or has other peers. Call it each second.
+   */
+  public void checkOwnVoter() {
+    OwnVoter voter = own;
+    if (voter != null && (voter.isUsable() != followsOwn || !voters.equals(status().voters()))) {
+      post(this::readOwnVoter);
+    }
+  }
+
+  /** Returns whether the own voter's log has led to a state that this node refuses to act on. */
+  public boolean refusesOwnVoter() {
+    OwnVoter voter = own;
+    return voter != null && voter.isRefused();
+  }
+
+  private void readOwnVoter() {
+    OwnVoter voter = own;
+    if (voter == null || closed) {
+      return;
+    }
+    PolicyImage image = voter.read(image());
+    followsOwn = voter.isUsable();
+    if (followsOwn) {
+      voters(voter.store.status().voters());
+      if (stream != null) {
+        stream.end("this node votes");
+      }
+    }
+    if (image.replaces(image())) {
+      if (stream != null) {
+        stream.end("this node's voter is ahead of it");
+      }
+      machine.restore(image);
+      confirmed.onVersion(machine.version());
+      // If the log of the only voter is damaged later, nothing but the copy has what it held.
+      if (voters.size() == 1 || image.mayDeleteAfter(snapshot().version())) {
+        save(image);
+      }
+      feed.publish(image);
+    }
+  }
+
+  private void forgetOwnVoter() {
+    stopOwn.run();
+    own = null;
+    followsOwn = false;
+  }
+
+  /** Returns a state of the own log if it is valid and newer than {@code shown}, or else that. */
+  public PolicyImage newestValid(PolicyImage shown, PolicyImage logged) {
+    try {
+      return logged.replaces(shown) ? OwnVoter.verify(source.verifier(), shown, logged) : shown;
+    } catch (PolicyException e) {
+      return shown;
+    }
+  }
+
+  /**
+   * Stops following the own voter, and goes on from another state. That is saved first, and is not
+   * verified. After a recovery it may be older than the shown one.
+   *
+   * @param state chooses the state, given the shown one
+   */
+  public CompletionStage<Void> restart(List<NodeId> known, UnaryOperator<PolicyImage> state) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    post(
+        () -> {
+          try {
+            restartAt(new FollowerCopy(known, state.apply(image())));
+            done.complete(null);
+          } catch (IOException | RuntimeException e) {
+            done.completeExceptionally(e);
+          }
+        });
+    return done;
+  }
+
+  private void restartAt(FollowerCopy first) throws IOException {
+    if (closed) {
+      throw new IOException("policy is closed");
+    }
+    Objects.requireNonNull(file).save(PolicyCodec.encode(first));
+    saved = first;
+    saveFailed = false;
+    forgetOwnVoter();
+    if (stream != null) {
+      stream.end("this node's vote has changed");
+    }
+    voters(first.voters());
+    written = 0;
+    machine.restore(first.image());
+    confirmed.onVersion(machine.version());
+    feed.replace(first.image());
   }
 
   /** Sets the voters if none are known. A voter's own report replaces them. */
@@ -286,6 +408,9 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Returns whether time alone can bring anything: a connection, a change of voter, or a save. */
   private boolean isWaiting() {
+    if (followsOwn) {
+      return hasUnsavedChanges(image());
+    }
     return stream == null
         || !current
         || currentUntilNotified
@@ -327,7 +452,9 @@ public final class FollowerPolicyStore implements PolicyStore {
     if (stream != null && stream.isStalled()) {
       stream.end("it does not send a committed change");
     }
-    following.onTick(nanoTime.getAsLong()).ifPresent(this::openStream);
+    if (!followsOwn) {
+      following.onTick(nanoTime.getAsLong()).ifPresent(this::openStream);
+    }
     if (currentUntilNotified) {
       confirmed.onNewest(snapshot().version(), nanoTime.getAsLong());
     }
@@ -340,8 +467,9 @@ public final class FollowerPolicyStore implements PolicyStore {
     Stream next = new Stream(voter);
     stream = next;
     long after = machine.followAfter(voter);
+    // A node that acts as a voter serves followers, so it takes no excerpt.
     cancelStream =
-        file == null
+        file == null || actingVoter() != null
             ? source.follow(voter, after, next)
             : source.followExcerpt(voter, after, machine.image().snapshot(), written, next);
   }
@@ -576,8 +704,11 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   @Override
   public CompletionStage<Long> propose(Proposal proposal) {
-    return ProposalForwarder.propose(source, proposal, voters, thread)
-        .thenApplyAsync(this::onCommitted, this::post);
+    OwnVoter voter = actingVoter();
+    return voter != null
+        ? voter.store.propose(proposal)
+        : ProposalForwarder.propose(source, proposal, voters, thread)
+            .thenApplyAsync(this::onCommitted, this::post);
   }
 
   private long onCommitted(long version) {
@@ -638,8 +769,30 @@ public final class FollowerPolicyStore implements PolicyStore {
         : CompletableFuture.completedFuture(own);
   }
 
+  private @Nullable OwnVoter actingVoter() {
+    OwnVoter voter = own;
+    return voter != null && voter.hasCaughtUp() ? voter : null;
+  }
+
+  /** The voter's age counts only for the versions that readers have. */
+  private PolicyStatus statusOf(OwnVoter voter) {
+    long now = nanoTime.getAsLong();
+    PolicyStatus raft = voter.store.status();
+    boolean usable = voter.isUsable();
+    if (usable && raft.ageNanos() != Long.MAX_VALUE) {
+      confirmed.onNewest(raft.version(), now - raft.ageNanos());
+    }
+    long ageNanos = Math.max(confirmed.ageNanos(now), usable ? raft.ageNanos() : 0);
+    return new PolicyStatus(
+        raft.role(), raft.voters(), raft.leader(), raft.term(), snapshot().version(), ageNanos);
+  }
+
   @Override
   public PolicyStatus status() {
+    OwnVoter voter = actingVoter();
+    if (voter != null) {
+      return statusOf(voter);
+    }
     return new PolicyStatus(
         PolicyStatus.Role.FOLLOWER,
         voters,
@@ -658,6 +811,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   /** Closes the store on its own thread, which may take no more tasks. */
   void stop() {
     closed = true;
+    forgetOwnVoter();
     withheld.close();
     stream = null;
     stopStream();

@@ -5,10 +5,12 @@ import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicySource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which voter a follower follows, and when.
@@ -37,6 +39,7 @@ final class FollowerState {
 
   private final RandomGenerator random;
   private List<NodeId> voters = List.of();
+  private @Nullable NodeId self;
   private int turn;
   private boolean following;
   private long dueNanos;
@@ -55,6 +58,11 @@ final class FollowerState {
   /** Sets the voters that may be followed. */
   void onVoters(List<NodeId> known) {
     voters = List.copyOf(known);
+  }
+
+  /** Leaves this node out of the voters that are tried, because it has no news for itself. */
+  void onOwnVoter(NodeId node) {
+    self = node;
   }
 
   /**
@@ -120,10 +128,11 @@ final class FollowerState {
 
   /** Returns the voter to connect to, if a connection is due. */
   Optional<NodeId> onTick(long nowNanos) {
-    if (following || voters.isEmpty() || nowNanos - dueNanos < 0) {
+    List<NodeId> others = voters.stream().filter(voter -> !Objects.equals(voter, self)).toList();
+    if (following || others.isEmpty() || nowNanos - dueNanos < 0) {
       return Optional.empty();
     }
     following = true;
-    return Optional.of(voters.get(turn % voters.size()));
+    return Optional.of(others.get(turn % others.size()));
   }
 }

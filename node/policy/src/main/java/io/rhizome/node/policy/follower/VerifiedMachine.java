@@ -83,6 +83,11 @@ final class VerifiedMachine {
   /** Takes a state that no voter sent, in place of whatever has arrived since {@code shown}. */
   void adopt(PolicyImage next, PolicyImage shown) throws PolicyException {
     verifier.checkReceived(shown, next);
+    restore(next);
+  }
+
+  /** Takes a state that needs no verification. */
+  void restore(PolicyImage next) {
     machine.restore(next);
     image = machine.image();
   }

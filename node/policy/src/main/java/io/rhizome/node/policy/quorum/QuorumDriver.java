@@ -33,6 +33,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -126,7 +127,7 @@ final class QuorumDriver {
   }
 
   private List<NodeId> voters() {
-    return stores.active().status().voters();
+    return stores.follower().status().voters();
   }
 
   /** Reads the vote on disk, and follows or votes. */
@@ -181,13 +182,13 @@ final class QuorumDriver {
   }
 
   private boolean isReplaying(@Nullable VotingPolicyStore voter) {
-    if (voter == null || voter.hasStopped()) {
+    if (voter == null || voter.hasStopped() || stores.follower().refusesOwnVoter()) {
       return false;
     }
     // A voter is shown to readers only once it is promoted.
     return !voter.hasReplayed()
         || (voter.status().voters().contains(self)
-            && voter.snapshot().version() > stores.active().snapshot().version());
+            && voter.snapshot().version() > stores.follower().snapshot().version());
   }
 
   /** Advances time. Call on the policy thread. */
@@ -207,7 +208,7 @@ final class QuorumDriver {
     thread.execute(
         () -> {
           try {
-            recovery.check(order, stores.active().status(), force);
+            recovery.check(order, stores.follower().status(), force);
             if (!state.canRecover()) {
               throw new PolicyException(
                   Code.CONFLICT, "this node's vote is changing; try again in some seconds");
@@ -281,6 +282,18 @@ final class QuorumDriver {
     runNext(new ArrayDeque<>(steps), event);
   }
 
+  /** Like {@link #inSteps}, for one step that the follower completes on its own thread. */
+  private void after(Supplier<CompletionStage<Void>> work, Runnable event) {
+    Step begin =
+        () -> {
+          var unused =
+              work.get()
+                  .whenComplete(
+                      (done, failure) -> post(failure == null ? event : () -> fail(failure)));
+        };
+    inSteps(List.of(begin), () -> {});
+  }
+
   private void runNext(Queue<Step> steps, Runnable event) {
     Step step = steps.poll();
     if (step == null) {
@@ -337,18 +350,18 @@ final class QuorumDriver {
   }
 
   private void load() {
-    inSteps(
-        List.of(
-            () -> {
-              if (stores.voter() != null) {
-                stores.follow(voters(), stores.newest());
-              }
-            },
-            () -> {
-              StoredVote stored = recovery.load(stores.active().snapshot().version() > 0);
-              on(now -> now.onLoaded(stored, voters()));
-            }),
-        () -> {});
+    Step read =
+        () -> {
+          StoredVote stored = recovery.load(stores.follower().snapshot().version() > 0);
+          on(now -> now.onLoaded(stored, voters()));
+        };
+    if (stores.voter() == null) {
+      inSteps(List.of(read), () -> {});
+    } else {
+      after(
+          () -> stores.leaveVoter(voters()),
+          () -> inSteps(List.of(stores::closeVoter, read), () -> {}));
+    }
   }
 
   private void open(SortedSet<NodeId> beside) {
@@ -403,17 +416,14 @@ final class QuorumDriver {
    * another node may get the vote, and this one remains a follower until it is invited again.
    */
   private void serve(@Nullable VotingPolicyStore serving) {
-    if (serving == null || stores.voter() != serving) {
+    if (serving == null || stores.voter() != serving || !hasVote()) {
       return;
     }
     if (!serving.status().voters().contains(self)) {
       var unused =
           thread.schedule(() -> serve(serving), PROMOTION_POLL_MILLIS, TimeUnit.MILLISECONDS);
     } else {
-      stores
-          .active()
-          .switchOnceCaughtUp(
-              serving, thread, () -> stores.voter() == serving && state.state() == State.VOTER);
+      var unused = stores.follower().follow(self, serving);
     }
   }
 
@@ -426,11 +436,10 @@ final class QuorumDriver {
     } else {
       log.warn("this node is no longer a policy voter and becomes a follower");
     }
-    inSteps(
-        List.of(
-            () -> stores.follow(resign.voters(), stores.newest()),
-            resign.keepLog() ? directory::setAside : directory::delete),
-        () -> execute(state.onResigned()));
+    Step dropLog = resign.keepLog() ? directory::setAside : directory::delete;
+    after(
+        () -> stores.leaveVoter(resign.voters()),
+        () -> inSteps(List.of(stores::closeVoter, dropLog), () -> execute(state.onResigned())));
   }
 
   /** State that the steps of a recovery share. */
@@ -476,8 +485,10 @@ final class QuorumDriver {
   private PolicyImage lastImage() {
     VotingPolicyStore voter = stores.voter();
     return voter == null
-        ? stores.active().image()
-        : PolicyStores.newer(stores.active().image(), voter.retire().toCompletableFuture().join());
+        ? stores.follower().image()
+        : stores
+            .follower()
+            .newestValid(stores.follower().image(), voter.retire().toCompletableFuture().join());
   }
 
   private void resume() {
@@ -490,20 +501,22 @@ final class QuorumDriver {
 
   private void rebuild() {
     RecoveryRun run = new RecoveryRun(epochs.label());
-    run.image = stores.active().image();
+    run.image = stores.follower().image();
     log.warn("this node is the only voter, and begins a new log with its copy of policy");
     beginAlone(run);
   }
 
   /** Becomes the only voter of an epoch that begins with that image. */
   private void beginAlone(RecoveryRun run) {
-    inSteps(
+    List<Step> steps =
         List.of(
-            () -> stores.follow(List.of(self), run.image),
+            stores::closeVoter,
             directory::setAside,
             directory::createUnfinished,
-            () -> openVoter(run.label, new TreeSet<>())),
-        () -> beginWith(run));
+            () -> openVoter(run.label, new TreeSet<>()));
+    after(
+        () -> stores.follower().restart(List.of(self), shown -> run.image),
+        () -> inSteps(steps, () -> beginWith(run)));
   }
 
   private void beginWith(RecoveryRun run) {
@@ -527,16 +540,16 @@ final class QuorumDriver {
 
   private void finish(RecoveryRun run, VotingPolicyStore opened) {
     inSteps(
-        List.of(
-            () -> recovery.finish(run.label),
-            () -> stores.active().switchTo(opened)), // Even if the version was higher before.
-        () -> {
-          long version = run.image.snapshot().version();
-          log.warn("policy is recovered at version {}", version);
-          lastFailure = "";
-          execute(state.onRecovered(run.label));
-          endRecovery(waiting -> waiting.complete(version));
-        });
+        List.of(() -> recovery.finish(run.label)),
+        () -> after(() -> stores.follower().follow(self, opened), () -> onRecovered(run)));
+  }
+
+  private void onRecovered(RecoveryRun run) {
+    long version = run.image.snapshot().version();
+    log.warn("policy is recovered at version {}", version);
+    lastFailure = "";
+    execute(state.onRecovered(run.label));
+    endRecovery(waiting -> waiting.complete(version));
   }
 
   private SortedSet<NodeId> others(PolicyStatus status) {

@@ -17,6 +17,7 @@ import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.VotingPolicyStore;
 import io.rhizome.node.policy.enrollment.FleetExcerpts;
+import io.rhizome.node.policy.follower.FollowerPolicyStore;
 import io.rhizome.node.policy.time.ElapsedTime;
 import java.io.IOException;
 import java.util.Collection;
@@ -27,7 +28,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -52,6 +52,7 @@ public final class QuorumMember implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuorumMember.class);
   private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long TICK_MILLIS = 1_000;
+  private static final long SAVE_SECONDS = 5;
 
   /** A voter that can get a new log by itself has one after so many ticks. */
   private static final int LOST_LOG_TICKS = 15;
@@ -59,9 +60,11 @@ public final class QuorumMember implements AutoCloseable {
   private final NodeId self;
   private final QuorumDependencies ports;
   private final ScheduledExecutorService thread;
+
+  /** The follower's thread. It blocks on disk, which the timers of Raft must not wait for. */
+  private final ScheduledExecutorService copyThread;
+
   private final PolicyStores stores;
-  private final PolicySnapshotWriter snapshots;
-  private final StandInFollower standIn;
   private final VoterPlanner planner;
   private final VoterReconciler reconciler;
   private final QuorumDriver driver;
@@ -79,6 +82,7 @@ public final class QuorumMember implements AutoCloseable {
         ports,
         blocking,
         ports.runtime().serialScheduler("policy"),
+        ports.runtime().serialScheduler("policy-copy"),
         ports.runtime()::nanos,
         new ElapsedTime(ports.runtime()::nanos, ports.runtime()::wallMillis));
   }
@@ -88,6 +92,7 @@ public final class QuorumMember implements AutoCloseable {
       QuorumDependencies ports,
       Executor blocking,
       ScheduledExecutorService thread,
+      ScheduledExecutorService copyThread,
       LongSupplier nanoTime,
       LongSupplier elapsedNanos)
       throws IOException {
@@ -95,10 +100,11 @@ public final class QuorumMember implements AutoCloseable {
     this.ports = ports;
     this.thread = thread;
     ImageFile copy = PolicyCopyFile.copyIn(config.directory());
-    stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos, ports.runtime());
-    snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
-    standIn =
-        new StandInFollower(self, ports.source(), thread, elapsedNanos, ports.runtime()::newRandom);
+    this.copyThread = copyThread;
+    stores =
+        new PolicyStores(
+            new FollowerPolicyStore(
+                ports.source(), copy, copyThread, elapsedNanos, ports.runtime().newRandom()));
     planner =
         new VoterPlanner(
             self, ports.enrolled(), ports.links(), config.replaceVoterAfter().toNanos(), nanoTime);
@@ -111,14 +117,13 @@ public final class QuorumMember implements AutoCloseable {
   public void start() {
     driver.start();
     repeat(TICK_MILLIS, driver::tick);
-    repeat(TICK_MILLIS, snapshots::tick);
     repeat(TICK_MILLIS, this::checkVoters);
-    repeat(TICK_MILLIS, () -> standIn.tick(stores.voter(), store().image()));
+    repeat(TICK_MILLIS, stores.follower()::checkOwnVoter);
   }
 
   /**
    * Completes once {@link #store} shows all that this node's voter showed before the start, or the
-   * voter has failed. The copy of a voter that was killed lacks the last seconds.
+   * voter has failed. The copy of a voter that was killed lacks the last second.
    */
   public CompletionStage<Void> replayed() {
     return driver.replayed();
@@ -126,7 +131,7 @@ public final class QuorumMember implements AutoCloseable {
 
   /** Returns this node's replica of policy. */
   public PolicyStore store() {
-    return stores.active();
+    return stores.follower();
   }
 
   /** Returns the policy thread, which must not be blocked. */
@@ -159,7 +164,8 @@ public final class QuorumMember implements AutoCloseable {
    */
   public boolean saveCopy() {
     try {
-      return stores.voter() != null || stores.follower().saveNow().get(5, TimeUnit.SECONDS);
+      return stores.voter() != null
+          || stores.follower().saveNow().get(SAVE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
       log.debug("the copy of policy is not saved yet", e);
     } catch (InterruptedException e) {
@@ -168,38 +174,20 @@ public final class QuorumMember implements AutoCloseable {
     return false;
   }
 
-  /** Saves a state that this node's voter is about to show. Blocks. */
-  public void keepCopy(List<NodeId> voters, PolicyImage image) {
-    try {
-      stores.copyAhead(voters, image);
-    } catch (IOException e) {
-      // The log has the state. The snapshot writer tries again, and reports the disk.
-      log.debug("cannot keep a copy of policy", e);
-    }
-  }
-
   /**
    * Shows a committed policy that no voter sent, if it passes verification. A voter's log stays as
-   * it is, and the voter shows this state until the log has caught up. Blocks on disk.
+   * it is, and catches up later.
    */
   CompletionStage<Void> adopt(PolicyImage delivered, FleetExcerpts excerpts)
       throws PolicyException {
-    VotingPolicyStore voter = stores.voter();
-    PolicyStatus status = store().status();
-    if (voter == null || status.role() == Role.FOLLOWER) {
+    if (!actsAsVoter()) {
       return stores.follower().adopt(excerpts.cutLike(store().snapshot(), delivered, self));
     }
     if (delivered.snapshot().isExcerpt()) {
       throw new PolicyException(
           PolicyException.Code.CONFLICT, "this node votes, and takes no excerpt");
     }
-    PolicyImage shown = voter.image();
-    if (delivered.snapshot().version() > shown.snapshot().version()) {
-      ports.source().verifier().checkReceived(shown, delivered);
-      keepCopy(status.voters(), delivered);
-      voter.show(delivered);
-    }
-    return CompletableFuture.completedFuture(null);
+    return stores.follower().adopt(delivered);
   }
 
   /**
@@ -351,12 +339,19 @@ public final class QuorumMember implements AutoCloseable {
     driver.on(state -> stores.voter() == voter ? state.onLostVote(remaining) : List.of());
   }
 
+  /** Closes the voter, and waits until the follower has saved its copy. */
   @Override
   public void close() {
     driver.stop();
-    snapshots.write();
     stores.close();
-    standIn.close();
+    copyThread.shutdown();
     thread.shutdown();
+    try {
+      if (!copyThread.awaitTermination(SAVE_SECONDS, TimeUnit.SECONDS)) {
+        log.warn("the copy of policy was not saved within {} s of the stop", SAVE_SECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

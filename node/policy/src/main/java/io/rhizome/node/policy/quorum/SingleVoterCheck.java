@@ -48,7 +48,7 @@ final class SingleVoterCheck {
    * confirms.
    */
   void start(Runnable confirm) {
-    PolicySnapshot copy = stores.active().snapshot();
+    PolicySnapshot copy = stores.follower().snapshot();
     Enrollments enrolled = Enrollments.of(copy);
     if (running || !enrolled.isNode(self)) {
       return;
@@ -71,7 +71,7 @@ final class SingleVoterCheck {
             .thenAcceptAsync(
                 answers -> {
                   running = false;
-                  if (stores.active().status().voters().equals(List.of(self))) {
+                  if (stores.follower().status().voters().equals(List.of(self))) {
                     onAnswers(answers, others.size(), copy, confirm);
                   }
                 },

@@ -10,7 +10,6 @@ import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource.Voting;
 import io.rhizome.node.policy.PolicyStatus;
-import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
@@ -26,7 +25,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The policy store of a voter, built on Atomix Raft. Thread-safe; only {@link #start} and {@link
@@ -43,7 +41,6 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   private final PolicyFeed feed;
   private final VoterSupervisor supervisor;
   private final Semaphore proposals = new Semaphore(MAX_PROPOSALS);
-  private volatile @Nullable PolicyStore standIn;
   private volatile boolean closed;
 
   private AtomixPolicyStore(
@@ -103,18 +100,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
   @Override
   public boolean hasStopped() {
-    Voter voter = supervisor.voter();
-    return !closed && (voter.failure().cause() != null || voter.refusesItsState());
-  }
-
-  @Override
-  public void show(PolicyImage committed) {
-    feed.publish(committed);
-  }
-
-  @Override
-  public void takeAgeFrom(@Nullable PolicyStore follower) {
-    standIn = follower;
+    return !closed && supervisor.voter().failure().cause() != null;
   }
 
   /** Leaves the voter set. Afterwards, close the store and delete its directory. */
@@ -282,11 +268,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   public PolicyStatus status() {
     Voter voter = supervisor.voter();
     // The age is read before the version, which can only get newer.
-    long ageNanos = voter.refusesItsState() ? Long.MAX_VALUE : voter.ageNanos();
-    PolicyStore follower = standIn;
-    if (follower != null) {
-      ageNanos = Math.min(ageNanos, follower.status().ageNanos());
-    }
+    long ageNanos = voter.ageNanos();
     return new PolicyStatus(
         voter.isLeader() ? PolicyStatus.Role.LEADER : PolicyStatus.Role.VOTER,
         List.copyOf(voter.voters()),

@@ -121,18 +121,8 @@ final class Voter implements AutoCloseable {
     PolicyFeed applied = new PolicyFeed(PolicyImage.EMPTY);
     replica =
         new PolicyReplica(
-            applied,
-            config.verification().verifier(),
-            force,
-            failure,
-            this::snapshotIndex,
-            this::appliedIndex);
-    shown =
-        new PolicyPublisher(
-            applied,
-            feed,
-            config.verification(),
-            (image, index) -> beforeShowing(image, index, feed.image()));
+            applied, config.verifier(), force, failure, this::snapshotIndex, this::appliedIndex);
+    shown = new PolicyPublisher(applied, feed, this::beforeShowing);
     SenderAuthorization senders =
         new SenderAuthorization(config.self(), this::isMember, config.mayVote(), config.dead());
     timeouts = new AdaptiveTimeouts(config.election());
@@ -192,11 +182,6 @@ final class Voter implements AutoCloseable {
         entries,
         contacts,
         heartbeats);
-  }
-
-  /** Returns whether the log has led to a state that this node refuses to act on. */
-  boolean refusesItsState() {
-    return shown.isRefusing();
   }
 
   private RaftContext server() {
@@ -305,11 +290,8 @@ final class Voter implements AutoCloseable {
             }));
   }
 
-  /**
-   * Makes a state last before anyone acts on it. If the log is damaged later, other voters have
-   * what it held, and the copy has the deletions. The copy of a lone voter must have everything.
-   */
-  private void beforeShowing(PolicyImage image, long index, PolicyImage before) {
+  /** Makes a state last before anyone acts on it. */
+  private void beforeShowing(long index) {
     try {
       // An index beyond the forced log would look like damage after a power cut.
       force.through(index);
@@ -318,9 +300,6 @@ final class Voter implements AutoCloseable {
       failure.fail(new UncheckedIOException("cannot write in " + config.directory(), e));
     } catch (IllegalStateException e) {
       log.debug("entry {} is shown by a voter that has stopped", index, e);
-    }
-    if (others().isEmpty() || image.mayDeleteAfter(before.snapshot().version())) {
-      config.copy().accept(List.copyOf(voters()), image);
     }
   }
 
@@ -528,7 +507,7 @@ final class Voter implements AutoCloseable {
             });
     return applied
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
-        .thenApply(done -> shown.newestValid());
+        .thenApply(done -> replica.feed().image());
   }
 
   @Override

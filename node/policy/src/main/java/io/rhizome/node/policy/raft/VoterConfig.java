@@ -2,17 +2,13 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.SortedSet;
-import java.util.function.BiConsumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param mayVote tests for nodes that may join
  * @param dead tests for voters that this node has seen dead for long, or no longer needs
  * @param cipher encrypts the log and its snapshot; null to store them plain
- * @param copy saves the voters and a state outside the log, before that state is shown; may block
  * @param nodes counts the enrolled nodes that may vote
  * @param reserve gives the log room on a full disk
- * @param verification checks the log and the snapshots of a protected mesh
+ * @param verifier checks the entries of the log of a protected mesh
  */
 public record VoterConfig(
     Path directory,
@@ -44,20 +39,9 @@ public record VoterConfig(
     Predicate<NodeId> mayVote,
     Predicate<NodeId> dead,
     @Nullable LogCipher cipher,
-    BiConsumer<List<NodeId>, PolicyImage> copy,
     IntSupplier nodes,
     LogSpace.Reserve reserve,
-    Verification verification) {
-
-  /**
-   * How a voter verifies policy.
-   *
-   * @param trusted gives the newest state that the node has acted on
-   */
-  public record Verification(PolicyVerifier verifier, Supplier<PolicyImage> trusted) {
-    public static final Verification NONE =
-        new Verification(PolicyVerifier.NONE, () -> PolicyImage.EMPTY);
-  }
+    PolicyVerifier verifier) {
 
   /** The time-outs for voters whose round trips are short. */
   public static VoterConfig of(
@@ -77,37 +61,34 @@ public record VoterConfig(
         mayVote,
         dead,
         null,
-        (voters, image) -> {},
         () -> Integer.MAX_VALUE,
         LogSpace.Reserve.NONE,
-        Verification.NONE);
+        PolicyVerifier.NONE);
   }
 
   /** Returns a copy with a cipher. {@link SealedLog#seal} must have sealed an existing log. */
   public VoterConfig sealedBy(@Nullable LogCipher other) {
-    return copyWith(other, copy, nodes, reserve, verification);
+    return copyWith(other, nodes, reserve, verifier);
   }
 
   /** Returns these settings with what a voter needs to get over a damaged log or a full disk. */
-  public VoterConfig backedBy(
-      BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier enrolled, LogSpace.Reserve held) {
-    return copyWith(cipher, copies, enrolled, held, verification);
+  public VoterConfig backedBy(IntSupplier enrolled, LogSpace.Reserve held) {
+    return copyWith(cipher, enrolled, held, verifier);
   }
 
   /** Returns these settings for a voter that verifies policy. */
-  public VoterConfig verifiedBy(PolicyVerifier verifier, Supplier<PolicyImage> trusted) {
-    return copyWith(cipher, copy, nodes, reserve, new Verification(verifier, trusted));
+  public VoterConfig verifiedBy(PolicyVerifier checks) {
+    return copyWith(cipher, nodes, reserve, checks);
   }
 
   private VoterConfig copyWith(
       @Nullable LogCipher logCipher,
-      BiConsumer<List<NodeId>, PolicyImage> copies,
       IntSupplier enrolled,
       LogSpace.Reserve held,
-      Verification checks) {
+      PolicyVerifier checks) {
     return new VoterConfig(
         directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, logCipher,
-        copies, enrolled, held, checks);
+        enrolled, held, checks);
   }
 
   LogSpace room() {

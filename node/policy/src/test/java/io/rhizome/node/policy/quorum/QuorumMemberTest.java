@@ -122,14 +122,14 @@ class QuorumMemberTest {
   void isFencedByANewerEpochJustBeforeItsVoterOpens() throws Exception {
     Epochs epochs = epochs();
     AtomicInteger tasks = new AtomicInteger();
-    Executor fourth =
+    Executor third =
         task -> {
-          if (tasks.incrementAndGet() == 4) { // Three steps look at the directory.
+          if (tasks.incrementAndGet() == 3) { // Two steps look at the directory.
             epochs.learnEpoch(NEWER);
           }
           blocking.execute(task);
         };
-    try (QuorumMember policies = policies(epochs, fourth, () -> {})) {
+    try (QuorumMember policies = policies(epochs, third, () -> {})) {
       policies.start();
       isFencedAndMayBeAskedAgain(policies);
     }
@@ -139,17 +139,17 @@ class QuorumMemberTest {
   void opensNoVoterAfterItIsClosed() throws Exception {
     AtomicInteger tasks = new AtomicInteger();
     CompletableFuture<Runnable> opening = new CompletableFuture<>();
-    Executor untilFourth =
+    Executor untilThird =
         task -> {
-          if (tasks.incrementAndGet() == 4) {
+          if (tasks.incrementAndGet() == 3) {
             opening.complete(task);
           } else {
             blocking.execute(task);
           }
         };
-    try (QuorumMember policies = policies(epochs(), untilFourth, () -> {})) {
+    try (QuorumMember policies = policies(epochs(), untilThird, () -> {})) {
       policies.start();
-      opening.join();
+      opening.get(SOON.toSeconds(), TimeUnit.SECONDS);
     }
 
     opening.join().run();

@@ -117,6 +117,7 @@ class RetiredVoterTest {
             ports,
             blocking,
             Executors.newSingleThreadScheduledExecutor(),
+            Executors.newSingleThreadScheduledExecutor(),
             plannerNanos::get,
             System::nanoTime)) {
       member.start();

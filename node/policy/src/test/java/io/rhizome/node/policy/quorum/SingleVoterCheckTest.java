@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,7 +39,12 @@ final class SingleVoterCheckTest {
     VirtualScheduler time = new VirtualScheduler();
     PolicyStores stores =
         new PolicyStores(
-            ports.source(), PolicyCopyFile.copyIn(policy), time, time::nanoTime, ports.runtime());
+            new FollowerPolicyStore(
+                ports.source(),
+                PolicyCopyFile.copyIn(policy),
+                time,
+                time::nanoTime,
+                new Random(1)));
     EpochExchange exchange =
         new EpochExchange(
             node ->
@@ -48,7 +54,7 @@ final class SingleVoterCheckTest {
     new SingleVoterCheck(self, ports, exchange, stores, time).start(() -> confirmed.set(true));
     time.pass(Duration.ofSeconds(1));
 
-    assertThat(stores.active().status().voters()).containsExactly(self);
+    assertThat(stores.follower().status().voters()).containsExactly(self);
     assertThat(confirmed).isFalse();
   }
 }

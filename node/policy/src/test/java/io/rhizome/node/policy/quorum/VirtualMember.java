@@ -91,6 +91,7 @@ final class VirtualMember {
                 FREE),
             time.blocking(),
             time,
+            time,
             time::nanoTime,
             time::nanoTime);
     member.start();

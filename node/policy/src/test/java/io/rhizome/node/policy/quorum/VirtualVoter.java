@@ -3,11 +3,11 @@ package io.rhizome.node.policy.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource.Voting;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStatus.Role;
-import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.VotingPolicyStore;
@@ -21,7 +21,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /** A voter whose log is one image file. It leads if it is the only voter. */
 final class VirtualVoter implements VotingPolicyStore {
@@ -31,11 +30,10 @@ final class VirtualVoter implements VotingPolicyStore {
   final SortedSet<NodeId> removed = new TreeSet<>();
   private final Path log;
   private final boolean afresh;
-  private PolicyImage image;
+  private final PolicyFeed feed;
   long ageNanos;
   boolean replayed = true;
   boolean stopped;
-  @Nullable PolicyStore standIn;
   boolean closed;
 
   VirtualVoter(Path directory, String epoch, NodeId self, SortedSet<NodeId> beside)
@@ -48,7 +46,7 @@ final class VirtualVoter implements VotingPolicyStore {
     if (afresh) {
       Files.write(log, PolicyCodec.encode(PolicyImage.EMPTY));
     }
-    this.image = PolicyCodec.image(Files.readAllBytes(log));
+    this.feed = new PolicyFeed(PolicyCodec.image(Files.readAllBytes(log)));
   }
 
   void commit(PolicyImage next) {
@@ -57,7 +55,7 @@ final class VirtualVoter implements VotingPolicyStore {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    image = next;
+    feed.replace(next);
   }
 
   @Override
@@ -78,16 +76,6 @@ final class VirtualVoter implements VotingPolicyStore {
   @Override
   public boolean hasStopped() {
     return stopped;
-  }
-
-  @Override
-  public void takeAgeFrom(@Nullable PolicyStore follower) {
-    standIn = follower;
-  }
-
-  @Override
-  public void show(PolicyImage committed) {
-    image = PolicyStores.newer(image, committed);
   }
 
   @Override
@@ -115,7 +103,7 @@ final class VirtualVoter implements VotingPolicyStore {
 
   @Override
   public CompletionStage<PolicyImage> retire() {
-    return CompletableFuture.completedFuture(image);
+    return CompletableFuture.completedFuture(image());
   }
 
   @Override
@@ -125,12 +113,12 @@ final class VirtualVoter implements VotingPolicyStore {
 
   @Override
   public PolicyImage image() {
-    return image;
+    return feed.image();
   }
 
   @Override
   public Runnable watch(long after, PolicyWatcher watcher) {
-    return () -> {};
+    return feed.watch(after, watcher);
   }
 
   @Override
@@ -140,7 +128,7 @@ final class VirtualVoter implements VotingPolicyStore {
         List.copyOf(voters),
         Optional.empty(),
         1,
-        image.snapshot().version(),
+        snapshot().version(),
         ageNanos);
   }
 

@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.raft.disk.LogSpace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,10 +62,9 @@ public final class RandomFaultWalk extends WalkedMesh {
         any -> true,
         any -> false,
         null,
-        (voters, image) -> {},
         () -> Integer.MAX_VALUE,
         LogSpace.Reserve.NONE,
-        VoterConfig.Verification.NONE);
+        PolicyVerifier.NONE);
   }
 
   private void wander(int steps) throws IOException {

@@ -9,6 +9,7 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.Patience;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
@@ -80,10 +81,9 @@ public final class Voters implements AutoCloseable {
             any -> true,
             dead::contains,
             ciphers.get(node),
-            (voters, image) -> {},
             () -> Integer.MAX_VALUE,
             LogSpace.Reserve.NONE,
-            VoterConfig.Verification.NONE);
+            PolicyVerifier.NONE);
     AtomixPolicyStore store =
         AtomixPolicyStore.start(
             config,

@@ -9,8 +9,6 @@ import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.Newest;
 import io.rhizome.mesh.v1.Voters;
 import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.PolicyRecord;
-import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -50,20 +48,7 @@ final class FollowerStream {
 
   /** Starts streaming. {@code ended} runs when the call closes. */
   void start(Runnable ended) {
-    Runnable stop =
-        store.watch(
-            cursor.sent(),
-            new PolicyWatcher() {
-              @Override
-              public void onRecord(PolicyRecord record) {
-                send();
-              }
-
-              @Override
-              public void onSnapshot(PolicySnapshot now) {
-                send();
-              }
-            });
+    Runnable stop = store.watch(cursor.sent(), PolicyWatcher.onChange(this::send));
     Runnable close =
         () -> {
           end();
