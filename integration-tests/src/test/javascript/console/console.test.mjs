@@ -430,6 +430,25 @@ test("the morning after, the first pages tell which site was away, when, and whi
   assert.equal(await region("Outages").locator("tbody tr").count(), 1);
 });
 
+test("the Overview sums the use of keys and tenants, and offers it as CSV", async () => {
+  Object.assign(responses, JSON.parse(OUTAGE));
+  responses["admin/v1/mesh"].totals = totalsOf(responses["admin/v1/mesh"].nodes);
+  const { total } = responses["admin/v1/reports"];
+  const use = (succeeded) => ({ ...total.models[0], succeeded, failed: { overloaded: 2 }, input_tokens: 500 });
+  total.keys = [
+    { tenant: "acme", name: MARKUP, id: "a1", models: [use(1000), use(200)] },
+    { tenant: "acme", name: "=sum", id: "b2", models: [use(30)] },
+  ];
+  await open();
+  await follow("Overview");
+  const card = region("Use by app");
+  await sees(/acme\s*<img.*a1\s*1,204\s*4\s*1,000/, card.getByRole("row"));
+  const link = await card.getByRole("link", { name: "Download CSV" }).getAttribute("href");
+  assert.match(decodeURIComponent(link), /\n"acme","'=sum","b2",32,2,500,/);
+  await card.getByRole("combobox", { name: "Rows by" }).selectOption("tenant");
+  await sees(/acme\s*1,236\s*6\s*1,500/, card.getByRole("row"));
+});
+
 test("merges histograms to the percentile that the node computes", async () => {
   const { percentile } = await import("../../../../../node/daemon/src/main/resources/console/history/series.js");
   const { reports, total } = JSON.parse(OUTAGE)["admin/v1/reports"];

@@ -32,7 +32,7 @@ const FIGURES = [
 ];
 
 /** Sums the keys of a report into one row for each combination of the named fields. */
-export function sumUse({ keys = [] }, names) {
+function sumUse({ keys = [] }, names) {
   const entries = keys.flatMap(({ tenant, name, id, models }) =>
     models.map((model) => ({ ...model, tenant, key: name, key_id: id })),
   );
@@ -61,7 +61,7 @@ export function sumUse({ keys = [] }, names) {
 const csvCell = (value) =>
   typeof value === "string" ? `"${value.replace(/^\s*[=+@-]/, "'$&").replaceAll('"', '""')}"` : (value ?? "");
 
-export function toCsv(rows, names) {
+function toCsv(rows, names) {
   const fields = [...names, ...FIGURES.map(({ field }) => field)];
   const lines = [fields, ...rows.map((row) => fields.map((field) => csvCell(row[field])))];
   return lines.map((cells) => `${cells.join(",")}\n`).join("");

@@ -94,6 +94,7 @@ final class ApiWiring {
                     config.apiTrustsLoopback(),
                     localCallers(address -> false)),
                 cluster.proofs,
+                requests.serving.requestIds(),
                 cluster.loops,
                 requests.inFlight,
                 new ApiServer.Requests(

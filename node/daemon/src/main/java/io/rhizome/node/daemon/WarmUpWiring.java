@@ -395,6 +395,7 @@ final class WarmUpWiring {
                   List.of(PublicService.of(inference::definition, InferenceService.PERMISSIONS)),
                   callers,
                   proofs,
+                  serving.requestIds(),
                   loops,
                   inFlight,
                   new ApiServer.Requests(MAX_BYTES, TIMEOUT.toNanos())));

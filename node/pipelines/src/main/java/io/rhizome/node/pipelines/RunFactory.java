@@ -232,7 +232,8 @@ public final class RunFactory {
             new RequestHints(spec.priority(), ""),
             "",
             spec.name(),
-            null);
+            null,
+            "");
     String refusal = sites.checkRun(spec, sender).orElse(null);
     if (refusal != null) {
       return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));

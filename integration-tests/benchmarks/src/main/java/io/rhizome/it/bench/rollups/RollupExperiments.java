@@ -3,6 +3,7 @@ package io.rhizome.it.bench.rollups;
 
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.protocol.reports.App;
 import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.Report;
@@ -123,10 +124,10 @@ public final class RollupExperiments {
                 (medianNanos
                     * Math.exp(0.5 * random.nextGaussian())
                     * (random.nextInt(50) == 0 ? 20 : 1));
-        minute.addSuccess(name, nanos);
+        minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), name, "", nanos));
         exact.accept(nanos);
       }
-      minute.addFailure(name, "overloaded");
+      minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), name, "overloaded", 0));
     }
   }
 }

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.rhizome.node.observability.reports.Minutes;
 import io.rhizome.node.observability.reports.ReportingNode;
+import io.rhizome.node.protocol.reports.App;
+import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.MeshEvent;
@@ -48,7 +50,7 @@ class RollupOutageTest {
           // Each node sends another power of two, so that no loss can hide behind a doubling.
           int requests = 1 << (node.name().charAt(node.name().length() - 1) - '0');
           for (int i = 0; i < requests; i++) {
-            minute.addSuccess("m", 1_000_000);
+            minute.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), "m", "", 1_000_000));
           }
           sent.merge(
               node.site() + "@" + (Minutes.of(started.nowMillis()) - 1),

@@ -4,6 +4,7 @@ package io.rhizome.node.observability.overview;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.observability.reports.ReportOwners;
+import io.rhizome.node.protocol.reports.App;
 import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.Report;
@@ -28,9 +29,9 @@ class MeshMetricsTest {
     OpenMinute fast = new OpenMinute();
     OpenMinute slow = new OpenMinute();
     for (int i = 0; i < 240; i++) {
-      fast.addSuccess("m", 10_000);
+      fast.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), "m", "", 10_000));
     }
-    slow.addSuccess("m", 1_000_000_000);
+    slow.add(new OpenMinute.Ended(new App("", App.NO_KEY, ""), "m", "", 1_000_000_000));
 
     assertThat(render(report("rome", fast), report("ship", slow)))
         .contains(
@@ -43,7 +44,12 @@ class MeshMetricsTest {
   void namesThatClientsInventDoNotBecomeSeries() {
     OpenMinute counts = new OpenMinute();
     for (int i = 0; i < 60; i++) {
-      counts.addFailure(i % 2 == 0 ? "typo" : "bad\nname " + i, "unknown_model");
+      counts.add(
+          new OpenMinute.Ended(
+              new App("", App.NO_KEY, ""),
+              i % 2 == 0 ? "typo" : "bad\nname " + i,
+              "unknown_model",
+              0));
     }
 
     assertThat(render(report("rome", counts)))

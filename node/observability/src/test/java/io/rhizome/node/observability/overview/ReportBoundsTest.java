@@ -9,6 +9,7 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.observability.reports.ReportOwners;
 import io.rhizome.node.observability.reports.history.History;
 import io.rhizome.node.observability.reports.query.HistoryQueries;
+import io.rhizome.node.protocol.reports.App;
 import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.protocol.reports.ReportSum;
 import io.rhizome.v1.EndedProblem;
@@ -71,7 +72,10 @@ class ReportBoundsTest {
   void aFailedRequestsModelIsUnknownIfItsNameHasSpecialCharacters() {
     OpenMinute minute = new OpenMinute();
     List.of("library/llama3.2:1b-q4_K_M", "m;ls", "<!channel>", "$HOME", ReportSum.OTHER_MODELS)
-        .forEach(name -> minute.addFailure(name, "overloaded"));
+        .forEach(
+            name ->
+                minute.add(
+                    new OpenMinute.Ended(new App("", App.NO_KEY, ""), name, "overloaded", 0)));
 
     assertThat(minute.peek(peer -> "").getModelsList())
         .map(ModelReport::getModel)

@@ -13,6 +13,7 @@ import io.rhizome.node.policy.access.ClientCredentials;
 import io.rhizome.node.policy.access.PortAuthenticator;
 import io.rhizome.node.policy.resources.PipelineSpec;
 import io.rhizome.node.serving.ingress.Sender;
+import io.rhizome.node.serving.response.Arrival;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +50,12 @@ final class IngressDetector implements FrigateProtocol.Detector {
   public CompletableFuture<StepResult> detect(byte[] jpeg) throws IOException {
     String key = secrets.has(KEY_SECRET) ? secrets.read(KEY_SECRET) : null;
     Sender sender =
-        new Sender.Client(new ClientCredentials(port, FROM, key, null), null, null, null);
+        new Sender.Client(
+            new ClientCredentials(port, FROM, key, null),
+            null,
+            null,
+            null,
+            new Arrival("", calls.runtime().nanos()));
     StepInput image = new StepInput.Payload(UnsafeByteOperations.unsafeWrap(jpeg), List.of());
     return StepRun.start(
         steps, image, new IngressCalls(calls, sender, calls.runtime().nanos() + timeoutNanos));

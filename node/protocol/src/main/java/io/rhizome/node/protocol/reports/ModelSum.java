@@ -34,11 +34,6 @@ final class ModelSum {
     }
   }
 
-  void addSuccess(long nanos) {
-    succeeded++;
-    latency.add(nanos);
-  }
-
   void addFallbacks(String asked, long count) {
     boolean fits = inPlaceOf.size() < MAX_ASKED_NAMES || inPlaceOf.containsKey(asked);
     inPlaceOf.merge(fits ? asked : ReportSum.OTHER_MODELS, count, Long::sum);
@@ -48,13 +43,9 @@ final class ModelSum {
     failed.merge(reason, count, Long::sum);
   }
 
-  void addTokens(long input, long output) {
+  private void addTokens(long input, long output) {
     inputTokens += input;
     outputTokens += output;
-  }
-
-  void addFirstToken(long nanos) {
-    firstToken.add(nanos);
   }
 
   void add(ModelReport other) {

@@ -74,23 +74,6 @@ public final class OpenMinute {
         : name;
   }
 
-  public synchronized void addSuccess(String model, long nanos) {
-    sumOf(model).addSuccess(nanos);
-  }
-
-  /** Counts a failed request. The name of its model may be any text. */
-  public synchronized void addFailure(String model, String reason) {
-    sumOf(nameOfFailed(model)).addFailures(reason, 1);
-  }
-
-  public synchronized void addTokens(String model, long input, long output) {
-    sumOf(model).addTokens(input, output);
-  }
-
-  public synchronized void addFirstToken(String model, long nanos) {
-    sumOf(model).addFirstToken(nanos);
-  }
-
   /** Counts a request that a model answers as the fallback of another name. */
   public synchronized void addFallback(String asked, String model) {
     sumOf(model).addFallbacks(asked, 1);

@@ -75,7 +75,7 @@ final class MessageExecution extends RequestExecution {
 
   private void send(Response response) {
     inbound().trial().end(true);
-    listener.onResponse(response.with(response.timing().withRestAsQueue(elapsedNanos())));
+    listener.onResponse(response.with(withWaits(response.timing())));
   }
 
   /** An attempt on this node's own executor. */
@@ -138,7 +138,7 @@ final class MessageExecution extends RequestExecution {
 
     @Override
     public void onAnswer(InputStream body, @Nullable HopReport report) {
-      traceAnswer(report);
+      traceAnswer();
       context.execute(() -> onResponse(this, holder(), new Response(body, timing(report)), report));
     }
 

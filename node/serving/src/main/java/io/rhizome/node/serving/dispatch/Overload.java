@@ -37,16 +37,9 @@ public final class Overload {
     return new ServingError(ErrorCode.OVERLOADED, why, Math.min(MAX_RETRY_NANOS, 2 * delayNanos));
   }
 
-  /** Like {@link #shed}, followed by {@link #rejectEntering}. */
-  public @Nullable ServingError shedEntering(Timers loop, Priority priority, String tenant) {
-    ServingError behind = shed(loop, priority, tenant);
-    return behind == null ? null : rejectEntering(behind);
-  }
-
   /** Counts the rejection of a client's request whose model is not known yet, and adds jitter. */
   public ServingError rejectEntering(ServingError error) {
     counters.addFailed(error.code());
-    counters.reportFailure("", error.code());
     return withJitter(error);
   }
 

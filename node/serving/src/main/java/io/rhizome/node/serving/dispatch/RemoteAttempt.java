@@ -13,6 +13,7 @@ import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Step;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -101,6 +102,15 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     execution.driver().onStalled(this);
   }
 
+  /** Returns the nodes between this one and the holder. */
+  final List<NodeId> via() {
+    List<NodeId> via = new ArrayList<>(path.relays());
+    if (!holder().equals(step.to())) {
+      via.add(step.to());
+    }
+    return via;
+  }
+
   private List<String> relayNames() {
     return path.relays().stream().map(execution.node.view()::nameOf).toList();
   }
@@ -133,17 +143,10 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   }
 
   /** Ends the attempt's span after a successful response. */
-  final void traceAnswer(@Nullable HopReport report) {
+  final void traceAnswer() {
     logRelays();
     if (hopSpan != null) {
-      traceReport(hopSpan, report);
       hopSpan.end();
-    }
-  }
-
-  private static void traceReport(Tracing.Span span, @Nullable HopReport report) {
-    if (report != null) {
-      span.reported(report);
     }
   }
 
@@ -151,7 +154,6 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   public final void onFailure(ServingError error, @Nullable HopReport report) {
     logRelays();
     if (hopSpan != null) {
-      traceReport(hopSpan, report);
       hopSpan.fail(error);
     }
     execution.context.execute(() -> execution.onFailure(this, error, report));

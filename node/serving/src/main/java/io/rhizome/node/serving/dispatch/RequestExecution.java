@@ -12,10 +12,13 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
+import io.rhizome.node.protocol.RequestText;
+import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.serving.dispatch.share.RowsResponse;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.dispatch.view.RouterPayloads;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.AttemptLog;
 import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.ClusterView;
@@ -30,6 +33,9 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.Step;
 import io.rhizome.scheduler.prompts.Prompt;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +64,7 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
   final LoadDomain domain;
   final ResponseListener listener;
   private final Timers timers;
+  private final IdentityHashMap<Attempt, AttemptLog.Entry> logEntries = new IdentityHashMap<>(2);
   private final Runnable release;
   private final long startedNanos;
   private InboundRequest inbound;
@@ -102,6 +109,9 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
     this.driver = new DispatchDriver(this, domain.peers(), request, dispatch);
     Tracing tracing = node.tracing();
     this.span = tracing == null ? null : tracing.arrived(request, inbound.trace());
+    if (span != null) {
+      inbound.stats().setTraceId(span.traceId());
+    }
   }
 
   /** Creates a local attempt. */
@@ -191,6 +201,11 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
     return node.clock().getAsLong() - startedNanos;
   }
 
+  /** Counts all time that the answering attempt does not explain as a wait. */
+  final RequestTiming withWaits(RequestTiming ofAttempt) {
+    return ofAttempt.withRestAsQueue(elapsedNanos() + inbound.stats().earlierModelsNanos());
+  }
+
   final InboundRequest inbound() {
     return inbound;
   }
@@ -243,6 +258,8 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
   @Override
   public final void onRejected(Attempt attempt, Failure failure) {
     rejections++;
+    Failure.Kind kind = failure.kind();
+    logEnd(attempt, kind == Failure.Kind.FINAL ? "failed" : kind.name().toLowerCase(Locale.ROOT));
     node.counters().addRejection(attempt.peer() == null, failure.kind());
     NodeId peer = attempt.peer();
     if (peer != null && LOST_ATTEMPTS.contains(failure.kind())) {
@@ -288,13 +305,31 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
   @Override
   public final Attempt attempt(Step.RunHere step) {
     onAttempt(step.attempt());
-    return newAttempt(step);
+    return logged(newAttempt(step), node.self());
   }
 
   @Override
   public final Attempt attempt(Step.Forward step) {
     onAttempt(step.attempt());
-    return newAttempt(step);
+    RemoteAttempt attempt = newAttempt(step);
+    return logged(attempt, attempt.holder());
+  }
+
+  private Attempt logged(Attempt attempt, NodeId holder) {
+    if (request.isEntering()) {
+      logEntries.put(
+          attempt,
+          inbound.stats().attempts().begin(request.model(), holder, node.clock().getAsLong()));
+    }
+    return attempt;
+  }
+
+  private void logEnd(Attempt attempt, String outcome) {
+    AttemptLog.Entry entry = logEntries.remove(attempt);
+    if (entry != null) {
+      List<NodeId> via = attempt instanceof RemoteAttempt remote ? remote.via() : List.of();
+      entry.end(outcome, via, node.clock().getAsLong());
+    }
   }
 
   /** Records the routing decision in the trace, and counts retries. */
@@ -416,6 +451,7 @@ abstract class RequestExecution implements DispatchDriver.Port, StreamHandle {
     if (!driver.onAnswer(attempt, toDriverReport(report, 0))) {
       return false;
     }
+    logEnd(attempt, RequestText.ANSWERED);
     succeed(attempt.peer() == null);
     return true;
   }

@@ -20,6 +20,7 @@ import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.routing.RouteLimits;
 import io.rhizome.node.policy.routing.Routing;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.RequestIds;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.dispatch.tensors.RequestCosts;
 import io.rhizome.node.serving.dispatch.view.ClusterViewBuilder;
@@ -95,6 +96,7 @@ public final class Serving {
   private final InFlightBytes keptBytes;
   private final RequestCounters counters;
   private final Overload overload;
+  private final RequestIds requestIds;
   private final AtomicInteger activeRequests = new AtomicInteger();
   private final WaitingStreams waitingStreams;
   private final PrefixIndex prefixes = new PrefixIndex();
@@ -200,6 +202,7 @@ public final class Serving {
                     nowNanos -> engines.load(model),
                     dependencies.onUnreachable()));
     this.counters = new RequestCounters(runtime::wallMillis, peers::ejections);
+    this.requestIds = new RequestIds(self, random);
     this.overload = new Overload(counters, runtime);
     this.context =
         new ServingContext(
@@ -704,6 +707,11 @@ public final class Serving {
   /** Rejects the requests of clients while this node is overloaded. */
   public Overload overload() {
     return overload;
+  }
+
+  /** Makes the ids of the requests that arrive at this node's ports. */
+  public RequestIds requestIds() {
+    return requestIds;
   }
 
   /** The request statistics of this node. */

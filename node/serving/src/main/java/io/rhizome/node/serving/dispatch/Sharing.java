@@ -6,6 +6,7 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.members.Weights;
+import io.rhizome.node.models.names.TrialRequest;
 import io.rhizome.node.policy.routing.RouteLimits;
 import io.rhizome.node.serving.dispatch.share.EmbeddingRows;
 import io.rhizome.node.serving.dispatch.share.InferRows;
@@ -186,7 +187,9 @@ final class Sharing {
               request,
               whole.deadlineNanos(),
               whole.timers(),
-              execution.trace());
+              execution.trace(),
+              TrialRequest.NONE,
+              whole.stats().forPart());
       call.handle().set(serving.serve(part, call, node));
     }
 

@@ -256,7 +256,7 @@ final class StreamExecution extends RequestExecution {
     } else if (status >= FIRST_ERROR_STATUS) {
       inbound().trial().end(false);
     }
-    listener.onHead(status, events.begin(status, headers, timing.withRestAsQueue(elapsedNanos())));
+    listener.onHead(status, events.begin(status, headers, withWaits(timing)));
   }
 
   private void sendChunk(byte[] bytes) {
@@ -491,7 +491,7 @@ final class StreamExecution extends RequestExecution {
 
     @Override
     public void onCompleted(@Nullable HopReport report) {
-      traceAnswer(report);
+      traceAnswer();
       context.execute(() -> StreamExecution.this.onCompleted(this, report));
     }
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.serving.ingress;
 
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.policy.access.Access.Permit;
+import io.rhizome.node.serving.response.EndedRequest;
 import io.rhizome.node.serving.response.ForwardingListener;
 import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.node.serving.response.Response;
@@ -17,15 +18,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class AccountedResponse extends ForwardingListener {
   private final Ingress.Dependencies parts;
+  private final Sender sender;
   private volatile RequestStats stats;
 
   /** Null once the request has ended. */
   private final AtomicReference<@Nullable Permit> permit = new AtomicReference<>(() -> {});
 
-  AccountedResponse(Ingress.Dependencies parts, RequestStats stats, ResponseListener client) {
+  AccountedResponse(
+      Ingress.Dependencies parts, RequestStats stats, Sender sender, ResponseListener client) {
     super(client);
     this.parts = parts;
     this.stats = stats;
+    this.sender = sender;
   }
 
   /** Replaces the statistics by those of the model that has the last word. */
@@ -69,6 +73,9 @@ final class AccountedResponse extends ForwardingListener {
           .access()
           .countTokens(stats.caller().tenant(), stats.inputTokens() + stats.outputTokens());
     }
-    parts.serving().counters().add(stats);
+    EndedRequest record = parts.serving().counters().add(stats);
+    if (sender instanceof Sender.Bench bench) {
+      bench.onEnded().accept(record);
+    }
   }
 }

@@ -64,6 +64,7 @@ final class FallbackRun implements StreamHandle {
   private final String asked;
   private final Target first;
   private final FallbackSpec fallback;
+  private final long startedNanos;
 
   /** The models that are loading for a request which another model has answered. */
   private final Set<String> warming;
@@ -95,6 +96,7 @@ final class FallbackRun implements StreamHandle {
     this.asked = first.alias().isEmpty() ? first.model() : first.alias();
     this.fallback = fallback;
     this.warming = warming;
+    this.startedNanos = parts.runtime().nanos();
   }
 
   void start() {
@@ -270,7 +272,7 @@ final class FallbackRun implements StreamHandle {
 
   /** The request for one of the models, and the listener of its response. */
   final class Choice implements ResponseListener {
-    final RequestStats stats = root.stats.forAnotherModel();
+    final RequestStats stats;
 
     /** The fallback model; empty for the name's own. */
     final String model;
@@ -290,6 +292,7 @@ final class FallbackRun implements StreamHandle {
     private Choice(String model, long maxWaitNanos) {
       this.model = model;
       this.maxWaitNanos = maxWaitNanos;
+      stats = root.stats.forAnotherModel(parts.runtime().nanos() - startedNanos);
     }
 
     boolean isFirst() {

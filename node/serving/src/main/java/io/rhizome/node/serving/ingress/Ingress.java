@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.ingress;
 
-import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.RefusedException;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.NodeRuntime;
@@ -14,7 +13,10 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.api.json.AttachedModel;
+import io.rhizome.node.serving.dispatch.Overload;
 import io.rhizome.node.serving.dispatch.Serving;
+import io.rhizome.node.serving.response.Arrival;
+import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Priority;
@@ -37,6 +39,7 @@ public final class Ingress {
   private final Dependencies parts;
   private final OpenInferenceRequests openInference;
   private final SampledResponses sampled = new SampledResponses();
+  private final SampledResponses unsampled = new SampledResponses();
   private final Set<String> warming = ConcurrentHashMap.newKeySet();
   private volatile Map<String, ? extends ComposedModel> composed = Map.of();
 
@@ -82,18 +85,32 @@ public final class Ingress {
    * @param priority the header {@value RequestHints#CLASS}; a wrong one is refused later
    * @return the rejection, or null if the node takes the request
    */
-  public @Nullable ServingError shed(Caller caller, @Nullable String priority) {
+  public @Nullable ServingError shed(Caller caller, @Nullable String priority, Arrival arrival) {
     Priority asked =
         priority == null ? Priority.STANDARD : Priority.parse(priority).orElse(Priority.BATCH);
-    return parts
-        .serving()
-        .overload()
-        .shedEntering(parts.threads().loops().timers(), asked, caller.tenant());
+    ServingError behind = Overload.shed(parts.threads().loops().timers(), asked, caller.tenant());
+    return behind == null ? null : rejectAsOverloaded(caller, arrival, behind);
   }
 
-  /** Returns the rejection of a request for which its port has no room. */
-  public ServingError rejectAsOverloaded(String why) {
-    return parts.serving().overload().rejectEntering(new ServingError(ErrorCode.OVERLOADED, why));
+  /** Returns the arrival of a request that a port has only now received whole. */
+  public Arrival arriveNow(String requestId) {
+    return new Arrival(requestId, parts.runtime().nanos());
+  }
+
+  /** Counts the rejection of a request for which its port has no room, and adds a retry hint. */
+  public ServingError rejectAsOverloaded(Caller caller, Arrival arrival, ServingError error) {
+    return countRefusal(caller, arrival, parts.serving().overload().rejectEntering(error));
+  }
+
+  /** Counts a request that its port refuses before it knows the model, and returns the error. */
+  public ServingError countRefusal(Caller caller, Arrival arrival, ServingError error) {
+    long nowNanos = parts.runtime().nanos();
+    RequestStats stats = new RequestStats(nowNanos);
+    stats.setCaller(caller, Priority.STANDARD);
+    stats.setArrival(arrival);
+    stats.end(error, nowNanos);
+    var unused = parts.serving().counters().add(stats);
+    return error;
   }
 
   /**
@@ -132,12 +149,14 @@ public final class Ingress {
       IngressBody body,
       @Nullable ResponseParts earlyParts,
       ResponseListener listener) {
+    // Made samples would look like drift.
+    SampledResponses watched = sender instanceof Sender.Bench ? unsampled : sampled;
     Function<IngressRequest, Converter> converter =
         request ->
             body instanceof TensorBody tensors
-                ? new TensorConverter(request, openInference, sampled, tensors, earlyParts)
+                ? new TensorConverter(request, openInference, watched, tensors, earlyParts)
                 : new EngineApiConverter(request, (StreamBody) body);
-    return new IngressRequest(parts, sampled, sender, body, converter, listener)
+    return new IngressRequest(parts, watched, sender, body, converter, listener)
         .run(body instanceof TensorBody ? composed : Map.of(), warming);
   }
 

@@ -16,6 +16,7 @@ import io.rhizome.node.policy.access.AccessException;
 import io.rhizome.node.policy.access.Caller;
 import io.rhizome.node.policy.resources.FallbackSpec;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.reports.App;
 import io.rhizome.node.serving.api.VersionSuffix;
 import io.rhizome.node.serving.api.continuation.KeptResponse;
 import io.rhizome.node.serving.dispatch.AttachedFrame;
@@ -29,6 +30,7 @@ import io.rhizome.node.serving.engine.EngineRequest;
 import io.rhizome.node.serving.engine.PromptSize;
 import io.rhizome.node.serving.engine.RequestBody;
 import io.rhizome.node.serving.engine.ResponseOrigin;
+import io.rhizome.node.serving.response.Arrival;
 import io.rhizome.node.serving.response.DeferredCall;
 import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.node.serving.response.ResponseListener;
@@ -95,7 +97,7 @@ final class IngressRequest {
     this.sender = sender;
     this.body = body;
     stats = new RequestStats(parts.runtime().nanos());
-    accounts = new AccountedResponse(parts, stats, client);
+    accounts = new AccountedResponse(parts, stats, sender, client);
     response = accounts;
     choice = null;
     this.converters = converters;
@@ -257,13 +259,20 @@ final class IngressRequest {
   /** Checks the key against the current policy, and sheds work that no port has seen. */
   private void identify() throws AccessException, MalformedException, RefusedException {
     if (sender instanceof Sender.Client client) {
+      stats.setArrival(client.arrival());
       caller = client.credentials().require(Permission.INFER);
       hints = RequestHints.of(client.priority(), client.affinity());
     } else if (sender instanceof Sender.JobItem item) {
       caller = new Caller(item.tenant(), item.origin(), null);
+      stats.setKeylessName(App.JOBS);
     } else if (sender instanceof Sender.Step step) {
       caller = step.caller();
       hints = step.hints();
+      stats.setArrival(new Arrival(step.requestId(), stats.arrivedNanos()));
+      stats.setKeylessName(step.readBy().isEmpty() ? App.NO_KEY : App.PIPELINES);
+    } else if (sender instanceof Sender.Bench bench) {
+      caller = bench.caller();
+      stats.setKeylessName(App.BENCH.name());
     }
     stats.setCaller(caller, hints.priority());
     if (!(sender instanceof Sender.Client) && calledAs().isEmpty()) {
@@ -389,7 +398,8 @@ final class IngressRequest {
   /** Passes the request on to the pipeline that its name stands for. */
   StreamHandle sendToPipeline(InboundRequest.ForModel input) {
     String readBy = sender instanceof Sender.Step step ? step.readBy() : "";
-    Sender.Step ofSteps = new Sender.Step(caller, hints, target.names().get(0), readBy, trace());
+    Sender.Step ofSteps =
+        new Sender.Step(caller, hints, target.names().get(0), readBy, trace(), stats.requestId());
     long deadlineNanos = deadlineNanos();
     stats.setOfPipeline();
     body.release();
@@ -404,7 +414,7 @@ final class IngressRequest {
     InboundRequest inbound = handOver(input, bytes, deadlineNanos, beginTrial());
     ResponseListener compared =
         ShadowRun.around(sampled.aroundTensors(listener, inbound), parts, inbound);
-    return parts.serving().serve(inbound, TruncationGuard.around(compared, parts, inbound));
+    return serve(inbound, TruncationGuard.around(compared, parts, inbound));
   }
 
   /** Passes the request on to an engine that runs a language model, and charges its tokens. */
@@ -426,7 +436,7 @@ final class IngressRequest {
         && parts.serving().mayRepeat(inbound.request())) {
       choice.expectHeadWithin(inbound.maxWaitNanos());
     }
-    return parts.serving().serve(inbound, sampled.aroundStream(listener, inbound));
+    return serve(inbound, sampled.aroundStream(listener, inbound));
   }
 
   private static RequestStats.Charge chargeOf(EngineRequest message) {
@@ -440,11 +450,15 @@ final class IngressRequest {
 
   /** Passes the request on to an attached server of the Open Inference Protocol. */
   StreamHandle sendToServer(EngineRequest message, ResponseListener listener) {
-    return parts
-        .serving()
-        .serve(
-            handOver(forEngine(message), message.body().length, deadlineNanos(), beginTrial()),
-            listener);
+    return serve(
+        handOver(forEngine(message), message.body().length, deadlineNanos(), beginTrial()),
+        listener);
+  }
+
+  private StreamHandle serve(InboundRequest inbound, ResponseListener listener) {
+    return sender instanceof Sender.Bench
+        ? parts.serving().serveUncounted(inbound, listener)
+        : parts.serving().serve(inbound, listener);
   }
 
   private InboundRequest.ForEngine forEngine(EngineRequest message) {
@@ -508,7 +522,9 @@ final class IngressRequest {
 
   /** Begins the request's part in a rollout's trial. One that names its version takes none. */
   TrialRequest beginTrial() {
-    return name.version() == 0 ? names().beginTrial(target) : TrialRequest.NONE;
+    return name.version() == 0 && !(sender instanceof Sender.Bench)
+        ? names().beginTrial(target)
+        : TrialRequest.NONE;
   }
 
   private ModelNames names() {
@@ -525,6 +541,9 @@ final class IngressRequest {
   /** Returns the attributes for routing, with a body of that size. */
   Request request(int bytes) {
     Request request = hints.request(governedTarget(), bytes, caller);
+    if (sender instanceof Sender.Bench bench) {
+      return request.withPath(request.path().withTried(bench.avoided()));
+    }
     return sender instanceof Sender.JobItem item
         ? request.withPath(request.path().withTried(item.avoided().apply(request)))
         : request;

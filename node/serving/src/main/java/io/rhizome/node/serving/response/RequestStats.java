@@ -3,11 +3,15 @@ package io.rhizome.node.serving.response;
 
 import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.policy.access.ApiKey;
 import io.rhizome.node.policy.access.Caller;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.reports.App;
+import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.scheduler.Priority;
 import java.util.EnumSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
@@ -34,9 +38,18 @@ public final class RequestStats {
 
   private final long arrivedNanos;
   private final CompletableFuture<RequestStats> streamEnded = new CompletableFuture<>();
+  private final AttemptLog attempts;
+  private Arrival arrival;
+  private String keyless = App.NO_KEY;
+  private String traceId = "";
   private Caller caller = NOBODY;
   private Priority priority = Priority.STANDARD;
   private String model = "";
+
+  /** The model that the name stands for, if the name has a fallback. */
+  private String askedModel = "";
+
+  private long earlierModelsNanos;
   private Charge charge = Charge.NONE;
   private long estimatedInput;
 
@@ -67,13 +80,50 @@ public final class RequestStats {
   }
 
   public RequestStats(long arrivedNanos) {
-    this.arrivedNanos = arrivedNanos;
+    this(arrivedNanos, new AttemptLog());
   }
 
-  /** Returns new statistics of the same request, for one of several models that may answer it. */
-  public RequestStats forAnotherModel() {
-    RequestStats next = new RequestStats(arrivedNanos);
+  private RequestStats(long arrivedNanos, AttemptLog attempts) {
+    this.arrivedNanos = arrivedNanos;
+    this.attempts = attempts;
+    arrival = new Arrival("", arrivedNanos);
+  }
+
+  /** Returns the record for a part of this request, whose attempts are those of the whole. */
+  public RequestStats forPart() {
+    return new RequestStats(arrivedNanos, attempts);
+  }
+
+  /** Sets the request's id, and the time at which its upload began. */
+  public void setArrival(Arrival atPort) {
+    arrival = atPort;
+  }
+
+  /** Sets the name under which the request counts if its caller has no key: see {@link App}. */
+  public void setKeylessName(String name) {
+    keyless = name;
+  }
+
+  public void setTraceId(String id) {
+    traceId = id;
+  }
+
+  public AttemptLog attempts() {
+    return attempts;
+  }
+
+  /**
+   * Returns new statistics of the same request, for one of several models that may answer it.
+   *
+   * @param waitedNanos the time that the request has spent on the models before it
+   */
+  public RequestStats forAnotherModel(long waitedNanos) {
+    RequestStats next = new RequestStats(arrivedNanos, attempts);
     next.setCaller(caller, priority);
+    next.arrival = arrival;
+    next.keyless = keyless;
+    next.askedModel = model;
+    next.earlierModelsNanos = waitedNanos;
     return next;
   }
 
@@ -161,6 +211,60 @@ public final class RequestStats {
   public void end(@Nullable ServingError failure, long nowNanos) {
     error = failure;
     endedNanos = nowNanos;
+  }
+
+  /** Returns what is counted and kept of the request, once it has ended. */
+  public EndedRequest toEnded() {
+    ErrorCode failure = error == null ? errorOfEngine() : error.code();
+    ApiKey key = caller.key();
+    boolean charged = isCharged();
+    OpenMinute.Ended counted =
+        new OpenMinute.Ended(
+            new App(
+                caller.tenant(), key == null ? keyless : key.name(), key == null ? "" : key.id()),
+            failure == null ? model : OpenMinute.printableName(model),
+            failure == null ? "" : failure.name().toLowerCase(Locale.ROOT),
+            totalNanos(),
+            charged ? inputTokens() : 0,
+            charged ? outputTokens() : 0,
+            charged && chunks > 0 && outputTokens() > 0 ? firstTokenNanos() : -1);
+    long beganNanos = chunks == 0 ? 0 : firstChunkNanos - arrivedNanos;
+    return new EndedRequest(
+        arrival.id(),
+        counted,
+        askedModel.equals(model) ? "" : askedModel,
+        priority,
+        error == null ? Set.of() : error.reasons(),
+        arrival.nanos(),
+        endedNanos - arrival.nanos(),
+        status == 0
+            ? null
+            : timing
+                .withRestAsPreparation(beganNanos)
+                .plus(new RequestTiming(arrivedNanos - arrival.nanos(), 0, 0, 0)),
+        attempts,
+        traceId);
+  }
+
+  /** An engine's own error passes the mesh as an answer, but it is a failure for its client. */
+  private @Nullable ErrorCode errorOfEngine() {
+    if (status < FIRST_ERROR_STATUS) {
+      return null;
+    }
+    if (status == ErrorCode.OVERLOADED.http()) {
+      return ErrorCode.OVERLOADED;
+    }
+    return status < ErrorCode.MODEL_FAILED.http() ? ErrorCode.INVALID : ErrorCode.MODEL_FAILED;
+  }
+
+  /** The id of the request; empty unless a client sent it. */
+  public String requestId() {
+    return arrival.id();
+  }
+
+  /** The time that the request spent on the models for which this one is the fallback. */
+  public long earlierModelsNanos() {
+    return earlierModelsNanos;
   }
 
   public long arrivedNanos() {

@@ -28,12 +28,14 @@ import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.PortAuthenticator;
 import io.rhizome.node.policy.access.TestPolicy;
 import io.rhizome.node.policy.quorum.PolicyService;
+import io.rhizome.node.protocol.RequestIds;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +67,7 @@ final class ApiServerTest {
                 Identity.generate().nodeId(),
                 EnrollmentFixtures.of(new Roster(List.of(), List.of())),
                 () -> 0),
+            new RequestIds(Identity.generate().nodeId(), Random::new),
             loops,
             new InFlightBytes(NODE_MAX_BYTES, () -> 0),
             new ApiServer.Requests(NODE_MAX_BYTES, TimeUnit.HOURS.toNanos(1)));

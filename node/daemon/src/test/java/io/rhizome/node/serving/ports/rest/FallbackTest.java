@@ -11,6 +11,9 @@ import io.rhizome.node.policy.access.Role;
 import io.rhizome.node.policy.routing.RouteLimits;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.engine.EngineRequest;
+import io.rhizome.node.serving.response.EndedRequest;
+import io.rhizome.v1.RequestAttempt;
+import io.rhizome.v1.RequestRecord;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -94,6 +97,24 @@ class FallbackTest {
     assertThat(node.failedRequests()).isZero();
     assertThat(node.counters().fallbacks())
         .containsOnlyKeys(new RequestCounters.Fallback("assistant", "small", true));
+  }
+
+  @Test
+  void aRequestKeepsItsIdAndTheAttemptsAtAllItsModels() throws Exception {
+    CompletableFuture<EndedRequest> ended = new CompletableFuture<>();
+    node.counters().observeEnds(ended::complete);
+    var during = chat(CHAT);
+    refuseNext(ErrorCode.OVERLOADED);
+    answer(node.engines.next());
+
+    RequestRecord record = ended.get().toRecord(id -> "node").build();
+
+    assertThat(during.get().headers().allValues("x-request-id")).containsExactly(record.getId());
+    assertThat(record.getModel()).isEqualTo("small");
+    assertThat(record.getFallbackFor()).isEqualTo(LARGE);
+    assertThat(record.getAttemptsList())
+        .map(RequestAttempt::getModel)
+        .containsExactly(LARGE, "small");
   }
 
   @Test

@@ -3,19 +3,20 @@ package io.rhizome.node.serving.dispatch.stats;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.error.ErrorCode;
-import io.rhizome.node.base.error.ServingError;
+import io.rhizome.node.protocol.reports.App;
 import io.rhizome.node.protocol.reports.OpenMinute;
 import io.rhizome.node.serving.engine.Continuation;
+import io.rhizome.node.serving.response.EndedRequest;
 import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjDoubleConsumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ public final class RequestCounters {
 
   private final ConcurrentMap<Fallback, LongAdder> fallbacks = new ConcurrentHashMap<>();
   private volatile @Nullable ObjDoubleConsumer<Request> startObserver;
+  private volatile Consumer<EndedRequest> endObserver = request -> {};
 
   /** Identifies a model version by name and version counter. */
   public record ModelKey(String model, long version) implements Comparable<ModelKey> {
@@ -83,32 +85,32 @@ public final class RequestCounters {
   }
 
   /** Counts a request that entered the mesh here, once it has ended or was refused. */
-  public void add(RequestStats request) {
-    if (request.isOfPipeline()) {
-      return;
+  public EndedRequest add(RequestStats request) {
+    EndedRequest ended = request.toEnded();
+    boolean ofBench = ended.counted().app().equals(App.BENCH);
+    if (!request.isOfPipeline()) {
+      minute.add(ended.counted());
     }
-    ServingError error = request.error();
-    if (error == null) {
-      minute.addSuccess(request.model(), request.totalNanos());
-    } else {
-      reportFailure(request.model(), error.code());
-    }
-    if (request.truncatedTexts() > 0) {
-      addTruncated(request.model(), request.truncatedTexts());
-    }
-    if (request.isCharged()) {
-      tokens.add(request);
-      minute.addTokens(request.model(), request.inputTokens(), request.outputTokens());
-      if (request.chunks() > 0) {
-        minute.addFirstToken(request.model(), request.firstTokenNanos());
+    if (!request.isOfPipeline() && !ofBench) {
+      if (ended.failed()) {
+        failedClients.increment();
+      }
+      if (request.truncatedTexts() > 0) {
+        addTruncated(request.model(), request.truncatedTexts());
+      }
+      if (request.isCharged()) {
+        tokens.add(request);
       }
     }
+    if (!ofBench) {
+      endObserver.accept(ended);
+    }
+    return ended;
   }
 
-  /** Adds a request that failed after it entered the mesh here to the report of the minute. */
-  public void reportFailure(String model, ErrorCode code) {
-    failedClients.increment();
-    minute.addFailure(model, code.name().toLowerCase(Locale.ROOT));
+  /** Sets the observer of the requests that entered the mesh here. It must not block. */
+  public void observeEnds(Consumer<EndedRequest> observer) {
+    endObserver = observer;
   }
 
   /** The counts for this node's next report. */

@@ -25,6 +25,7 @@ import io.rhizome.node.mesh.identity.OperatorProofs;
 import io.rhizome.node.mesh.inbound.ConnectionLimit;
 import io.rhizome.node.mesh.inbound.ProgressLimit;
 import io.rhizome.node.policy.access.PortAuthenticator;
+import io.rhizome.node.protocol.RequestIds;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
 import java.io.IOException;
@@ -83,6 +84,7 @@ public final class ApiServer implements AutoCloseable {
       List<PublicService> offered,
       PortAuthenticator authenticator,
       OperatorProofs proofs,
+      RequestIds ids,
       EventLoops loops,
       InFlightBytes inFlight,
       Requests requests) {
@@ -98,7 +100,10 @@ public final class ApiServer implements AutoCloseable {
     this.services =
         all.stream()
             .map(service -> ServerInterceptors.intercept(service.definition(), guard))
-            .map(service -> ServerInterceptors.intercept(BoundedMessages.of(service), limits))
+            .map(
+                service ->
+                    ServerInterceptors.intercept(
+                        BoundedMessages.of(service), limits, new RequestIdInterceptor(ids)))
             .toList();
     this.memory =
         new CallMemory(

@@ -23,6 +23,7 @@ import io.rhizome.node.policy.access.Caller;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
+import io.rhizome.node.protocol.RequestIds;
 import io.rhizome.node.protocol.RequestTiming;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
@@ -55,6 +56,7 @@ import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ingress.RequestHints;
 import io.rhizome.node.serving.ingress.ResponseParts;
 import io.rhizome.node.serving.ingress.Sender;
+import io.rhizome.node.serving.response.Arrival;
 import io.rhizome.node.serving.response.GrpcResponse;
 import io.rhizome.node.serving.response.ResponseListener;
 import java.io.InputStream;
@@ -174,7 +176,9 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private Cancellable infer(
       byte[] message, Metadata headers, @Nullable ResponseParts parts, ResponseListener listener) {
     // A rejection at the headers would reset the stream, and many resets end a connection.
-    ServingError overloaded = ingress.shed(caller(), headers.get(CLASS));
+    Arrival arrival =
+        ingress.arriveNow(Objects.requireNonNullElse(headers.get(RequestIds.KEY), ""));
+    ServingError overloaded = ingress.shed(caller(), headers.get(CLASS), arrival);
     if (overloaded != null) {
       listener.onFailed(overloaded);
       return () -> {};
@@ -184,7 +188,8 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
             Objects.requireNonNull(AccessGuard.CREDENTIALS.get(), "AccessGuard comes first"),
             headers.get(CLASS),
             headers.get(AFFINITY),
-            serving.caller(headers));
+            serving.caller(headers),
+            arrival);
     Deadline deadline = Context.current().getDeadline();
     long timeoutNanos =
         deadline == null ? 0 : Math.max(1, deadline.timeRemaining(TimeUnit.NANOSECONDS));

@@ -86,18 +86,17 @@ final class InferCall implements ResponseListener.Unary {
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     timer.onBodyReceived();
     if (body == null) {
-      onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      onFailed(parts.refuseBody(ctx, Objects.requireNonNull(failure)));
       return;
     }
     try {
       TensorBody tensors = toTensors(body);
       // From here on, the request's own deadline applies.
       ctx.clearRequestTimeout();
-      call.set(
-          parts.ingress().serve(parts.sender(RestGuard.credentials(ctx), headers), tensors, this));
+      call.set(parts.ingress().serve(parts.sender(RestGuard.credentials(ctx), ctx), tensors, this));
     } catch (MalformedException e) {
       body.release();
-      onFailed(parts.errors().errorOf(e));
+      onFailed(parts.refuseBody(ctx, e));
     }
   }
 

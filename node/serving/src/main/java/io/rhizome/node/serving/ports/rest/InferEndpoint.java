@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.util.AsciiString;
+import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.ClientCredentials;
@@ -61,12 +62,22 @@ final class InferEndpoint implements HttpService {
       return new PortTimer(threads.loops().runtime());
     }
 
-    Sender sender(ClientCredentials credentials, RequestHeaders headers) {
+    Sender sender(ClientCredentials credentials, ServiceRequestContext ctx) {
+      RequestHeaders headers = ctx.request().headers();
       return new Sender.Client(
           credentials,
           headers.get(RequestHints.CLASS),
           headers.get(RequestHints.AFFINITY),
-          serving.caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE)));
+          serving.caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE)),
+          RequestIdHeader.arrival(ctx));
+    }
+
+    /** Returns the error of a body that did not arrive or parse. Counts it for a known caller. */
+    ServingError refuseBody(ServiceRequestContext ctx, Throwable failure) {
+      ServingError error = errors.errorOfBody(failure);
+      return RestGuard.isAuthorized(ctx)
+          ? ingress.countRefusal(RestGuard.caller(ctx), RequestIdHeader.arrival(ctx), error)
+          : error;
     }
   }
 

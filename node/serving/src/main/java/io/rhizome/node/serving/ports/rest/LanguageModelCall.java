@@ -170,7 +170,7 @@ final class LanguageModelCall extends ForwardingListener {
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     portTimer.onBodyReceived();
     if (body == null) {
-      relay.onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      relay.onFailed(parts.refuseBody(ctx, Objects.requireNonNull(failure)));
       return;
     }
     if (!out.isOpen()) {
@@ -182,7 +182,7 @@ final class LanguageModelCall extends ForwardingListener {
     TeiCall translated = tei;
     ResponseListener listener =
         translated == null ? this : new TeiTranslation(translated.request().newAnswer(), this);
-    Sender sender = parts.sender(RestGuard.credentials(ctx), headers);
+    Sender sender = parts.sender(RestGuard.credentials(ctx), ctx);
     call.set(parts.ingress().serve(sender, new LanguageBody(body), listener));
   }
 

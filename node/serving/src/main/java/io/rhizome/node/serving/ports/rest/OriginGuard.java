@@ -97,6 +97,7 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
                 HttpHeaderNames.SERVER_TIMING,
                 ApiStyle.RETRY_MILLIS,
                 Reasons.NAME,
+                RequestIdHeader.NAME,
                 AnsweringModel.NAME_HEADER,
                 AnsweringModel.VERSION_HEADER,
                 AnsweringModel.WEIGHTS_HEADER)

@@ -5,11 +5,13 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.error.ErrorCode;
 import io.rhizome.node.base.error.ServingError;
 import io.rhizome.node.policy.access.Caller;
 import io.rhizome.node.serving.ingress.Ingress;
 import io.rhizome.node.serving.ingress.RequestHints;
 import io.rhizome.node.serving.ports.rest.connection.RestConnections;
+import io.rhizome.node.serving.response.Arrival;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +30,13 @@ final class OverloadGuard implements HttpService {
 
   /** Returns the rejection of a known caller's request, or null if the node takes it. */
   static @Nullable ServingError refusal(Ingress ingress, ServiceRequestContext ctx, Caller caller) {
+    Arrival arrival = RequestIdHeader.arrival(ctx);
     return RestConnections.isExcess(ctx)
-        ? ingress.rejectAsOverloaded("this node has too many open connections")
-        : ingress.shed(caller, ctx.request().headers().get(RequestHints.CLASS));
+        ? ingress.rejectAsOverloaded(
+            caller,
+            arrival,
+            new ServingError(ErrorCode.OVERLOADED, "this node has too many open connections"))
+        : ingress.shed(caller, ctx.request().headers().get(RequestHints.CLASS), arrival);
   }
 
   @Override

@@ -146,6 +146,10 @@ public final class RestGuard {
     return source;
   }
 
+  static boolean isAuthorized(ServiceRequestContext ctx) {
+    return ctx.attr(CALLER) != null;
+  }
+
   /** Returns the caller of an authorized request. */
   public static Caller caller(ServiceRequestContext ctx) {
     return Objects.requireNonNull(ctx.attr(CALLER), "a guard comes first");

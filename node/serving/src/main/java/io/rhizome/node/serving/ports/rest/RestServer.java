@@ -205,6 +205,7 @@ public final class RestServer implements AutoCloseable {
           RestConnections.closeUnlessKept(ctx);
           return draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request);
         });
+    builder.decorator(new RequestIdHeader(serving.requestIds(), loops.runtime()::nanos));
     Server server = ContentGuard.addTo(builder).build();
     try {
       server.start().join();

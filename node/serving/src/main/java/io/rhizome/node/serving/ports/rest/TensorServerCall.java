@@ -72,7 +72,7 @@ final class TensorServerCall implements ResponseListener {
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     timer.onBodyReceived();
     if (body == null) {
-      onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+      onFailed(parts.refuseBody(ctx, Objects.requireNonNull(failure)));
       return;
     }
     ctx.clearRequestTimeout();
@@ -81,8 +81,7 @@ final class TensorServerCall implements ResponseListener {
     call.set(
         parts
             .ingress()
-            .serve(
-                parts.sender(RestGuard.credentials(ctx), headers), new UnchangedBody(body), this));
+            .serve(parts.sender(RestGuard.credentials(ctx), ctx), new UnchangedBody(body), this));
   }
 
   private final class UnchangedBody implements StreamBody {

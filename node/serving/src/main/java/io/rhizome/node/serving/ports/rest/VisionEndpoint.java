@@ -102,7 +102,7 @@ final class VisionEndpoint implements HttpService {
     private void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
       timer.onBodyReceived();
       if (body == null) {
-        reply.onFailed(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+        reply.onFailed(parts.refuseBody(ctx, Objects.requireNonNull(failure)));
         return;
       }
       ctx.clearRequestTimeout();
@@ -132,7 +132,7 @@ final class VisionEndpoint implements HttpService {
             parts
                 .ingress()
                 .serve(
-                    parts.sender(credentials, headers),
+                    parts.sender(credentials, ctx),
                     new Image(name, form.image(), body, parts.body()),
                     reply));
       } catch (MalformedException | AccessException | RefusedException | RuntimeException e) {
