@@ -73,6 +73,9 @@ final class GuardTableIT {
               "grpc\\.(health|reflection)\\..*",
               "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Pipeline|Placement|Policy|Report|Rollout)Service/.*",
               "rhizome\\.v1\\.(JobStore|Pairing|Store|Support|Upgrade)Service/.*",
+              "rhizome\\.v1\\.RequestService/ListRequests",
+              // Only an operator starts a test under load, whose requests have no key or tenant.
+              "rhizome\\.v1\\.RequestService/RunBench",
               "POST /admin/v1/pairing/codes",
               "rhizome\\.v1\\.BundleService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",

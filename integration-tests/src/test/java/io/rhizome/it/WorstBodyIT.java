@@ -54,6 +54,7 @@ import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.ProblemServiceGrpc;
 import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.ReportServiceGrpc;
+import io.rhizome.v1.RequestServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
@@ -276,6 +277,7 @@ final class WorstBodyIT {
         "GET /admin/v1/drift",
         "GET /admin/v1/nodes/{node}/engines",
         "GET /admin/v1/nodes/{node}/removal",
+        "GET /admin/v1/nodes/{node}/requests",
         "GET /admin/v1/reports",
         "GET /admin/v1/events",
         "GET /metrics/mesh",
@@ -703,6 +705,10 @@ final class WorstBodyIT {
                 "DiscardBacklogs"),
             rows(
                 ProblemServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListProblems"),
+            rows(
+                RequestServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListRequests"),
+            rows(
+                RequestServiceGrpc.getServiceDescriptor(), Needs.OPERATOR, 8 << 20, "", "RunBench"),
             rows(DriftServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListDrift"),
             rows(
                 DriftServiceGrpc.getServiceDescriptor(),

@@ -25,7 +25,7 @@ final class WarmUpIT {
       NodeProcess node = mesh.node(1);
       node.useWarmUp();
       node.setEnvironment("RHIZOME_LOG", "debug");
-      node.start("--set", "engines=" + engine.url(), "--set", "log.slowRequests=1ms");
+      node.start("--set", "engines=" + engine.url());
       mesh.awaitReady();
 
       assertThat(Files.readAllLines(node.log()))

@@ -118,9 +118,6 @@ final class SettingsPage {
                   + " [enrollment](joining.md)"),
           Map.entry("log.format", "`text` or [`json`](telemetry.md#logs)"),
           Map.entry(
-              "log.slowRequests",
-              "[logs requests](telemetry.md#slow-requests) that take this long, such as `500ms`"),
-          Map.entry(
               "mesh.advertise",
               "the `HOST` or `HOST:PORT` that peers connect to; the default is `mesh.bind` or, if that is"
                   + " `0.0.0.0` or `::`, [the machine's current"

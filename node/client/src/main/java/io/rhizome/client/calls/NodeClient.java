@@ -59,6 +59,7 @@ import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.ProblemServiceGrpc;
 import io.rhizome.v1.ReportServiceGrpc;
+import io.rhizome.v1.RequestServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.ShowModelRequest;
 import io.rhizome.v1.StatusRequest;
@@ -527,6 +528,18 @@ public final class NodeClient implements AutoCloseable {
     return asOperator(
         ReportServiceGrpc.newBlockingStub(channel)
             .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS));
+  }
+
+  /** Returns a stub for one query of the requests that the node keeps. */
+  public RequestServiceGrpc.RequestServiceBlockingStub requests() {
+    return asOperator(
+        RequestServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS));
+  }
+
+  /** Returns a stub for one test under load by an operator, without a deadline. */
+  public RequestServiceGrpc.RequestServiceBlockingStub bench(Identity by) {
+    return RequestServiceGrpc.newBlockingStub(channel).withInterceptors(proof(by));
   }
 
   /** Returns a stub for a proposal, which carries its own signature and may cross a thin link. */

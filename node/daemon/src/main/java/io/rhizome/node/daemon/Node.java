@@ -250,6 +250,7 @@ public final class Node implements AutoCloseable {
         sensors.pipelines,
         sensors.frigate,
         reports.overview,
+        reports.recent,
         reports.drift,
         engines.ollama,
         operations.admin(models, engines.ollama.models(), reports.overview.overview()),

@@ -4,6 +4,7 @@ package io.rhizome.node.daemon;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.mesh.transport.PeerCalls;
 import io.rhizome.node.observability.alerts.AlertsFeature;
+import io.rhizome.node.observability.bench.Benches;
 import io.rhizome.node.observability.diagnosis.DiagnosisFeature;
 import io.rhizome.node.observability.drift.DriftFeature;
 import io.rhizome.node.observability.overview.ActivityMeter;
@@ -12,6 +13,7 @@ import io.rhizome.node.observability.overview.MinuteReporter;
 import io.rhizome.node.observability.overview.OverviewFeature;
 import io.rhizome.node.observability.overview.ReportOwnerView;
 import io.rhizome.node.observability.overview.SampleCalls;
+import io.rhizome.node.observability.requests.RequestsFeature;
 import io.rhizome.node.policy.sites.SitesFeature;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.v1.StatusResponse;
@@ -19,12 +21,15 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Wires the features that report on the mesh: history, drift, problems and alerts. */
+/**
+ * Wires the features that report on the mesh: history, single requests, drift, problems and alerts.
+ */
 final class ObservabilityWiring {
   final OverviewFeature overview;
   final DriftFeature drift;
   final DiagnosisFeature diagnosis;
   final AlertsFeature alerts;
+  final RequestsFeature recent;
 
   ObservabilityWiring(
       ClusterWiring cluster,
@@ -71,6 +76,24 @@ final class ObservabilityWiring {
             cluster.blocking);
     // Certificates exist before any peer can dispute the clock.
     cluster.certificates.watchClock(overview::disputedClockLead);
+    Benches benches =
+        new Benches(
+            cluster.self,
+            requests.ingress,
+            requests.serving,
+            requests.served,
+            overview.reports(),
+            cluster.runtime,
+            cluster.runtime.blockingPool(cluster.shutdown, "bench"));
+    recent =
+        new RequestsFeature(
+            cluster.self.name(),
+            requests.serving,
+            benches,
+            cluster.state,
+            cluster.runtime,
+            cluster.shutdown,
+            cluster.blocking);
     drift =
         new DriftFeature(
             cluster.self,

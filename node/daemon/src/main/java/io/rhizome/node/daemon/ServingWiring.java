@@ -39,14 +39,11 @@ import io.rhizome.node.models.support.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
 import io.rhizome.node.observability.telemetry.Metrics;
 import io.rhizome.node.observability.telemetry.OtlpTracing;
-import io.rhizome.node.observability.telemetry.SlowRequestLog;
 import io.rhizome.node.observability.telemetry.StatsdExport;
-import io.rhizome.node.observability.telemetry.TraceIds;
 import io.rhizome.node.policy.routing.PolicyRouting;
 import io.rhizome.node.serving.api.ServedModels;
 import io.rhizome.node.serving.dispatch.AdmissionDriver;
 import io.rhizome.node.serving.dispatch.Serving;
-import io.rhizome.node.serving.dispatch.Tracing;
 import io.rhizome.node.serving.dispatch.forward.GrpcForwarder;
 import io.rhizome.node.serving.dispatch.stats.RequestCounters;
 import io.rhizome.node.serving.ingress.Ingress;
@@ -61,12 +58,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Wires the request path: models, attached engines, routing and tracing. */
 final class ServingWiring {
-  private static final Logger log = LoggerFactory.getLogger(Node.class);
   private static final Duration IDLE_TICK = Duration.ofSeconds(1);
   private static final Duration BUSY_TICK = Duration.ofMillis(250);
 
@@ -133,7 +127,7 @@ final class ServingWiring {
                 engines,
                 cluster.config.request().streamIdleTimeout(),
                 () -> cluster.enrolled.current().meshKey().orElse(Bytes.EMPTY),
-                withSlowRequests(cluster, tracing)),
+                tracing),
             policy.access::requireModel,
             routing,
             local.admission(),
@@ -323,18 +317,5 @@ final class ServingWiring {
                 cluster.self.name(),
                 cluster.outbound,
                 cluster.runtime));
-  }
-
-  /** Adds a log of slow requests, if the configuration asks for one. */
-  private static @Nullable Tracing withSlowRequests(
-      ClusterWiring cluster, @Nullable Tracing tracing) {
-    Duration threshold = cluster.config.telemetry().slowRequests();
-    return threshold.isZero()
-        ? tracing
-        : new SlowRequestLog(
-            threshold,
-            tracing == null ? new TraceIds(cluster.runtime) : tracing,
-            cluster.runtime::nanos,
-            log::info);
   }
 }

@@ -337,8 +337,6 @@ public record NodeConfig(
    * @param otlpCa {@code telemetry.otlpCa}; the PEM file that verifies the collector; null for this
    *     machine's authorities
    * @param jsonLogs true if {@code log.format} is {@code json}
-   * @param slowRequests {@code log.slowRequests}; the threshold for logging a request; zero to
-   *     disable
    * @param statsd {@code telemetry.statsd}; the StatsD server, or null for none
    * @param statsdFlavor {@code telemetry.statsdFlavor}; that server's dialect
    * @param drift {@code telemetry.drift}; false if the node samples no requests for drift
@@ -347,7 +345,6 @@ public record NodeConfig(
       String otlp,
       @Nullable Path otlpCa,
       boolean jsonLogs,
-      Duration slowRequests,
       @Nullable Endpoint statsd,
       String statsdFlavor,
       boolean drift) {}
@@ -409,7 +406,6 @@ public record NodeConfig(
             settings.url("telemetry.otlp"),
             settings.optionalPath("telemetry.otlpCa", base),
             settings.choice("log.format", List.of("text", "json")).equals("json"),
-            settings.durationOrOff("log.slowRequests"),
             settings.endpoint("telemetry.statsd"),
             settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy")),
             settings.flag("telemetry.drift", true)),

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * problem and replaced by its default, so one pass finds all problems.
  */
 final class Settings {
-  /** A stored file may still have this key, which never had an effect. */
-  private static final String RETIRED_KEY = "mesh.cell";
+  /** A stored file or service may still have these keys, which have no effect. */
+  private static final List<String> RETIRED_KEYS = List.of("mesh.cell", "log.slowRequests");
 
   private static final String PREFIX = "RHIZOME_";
 
@@ -162,16 +162,6 @@ final class Settings {
         absent.toMillis() % 1000 == 0 ? absent.toSeconds() + "s" : absent.toMillis() + "ms",
         "a duration such as 500ms, 30s, 5m or 1h",
         Settings::parseDuration);
-  }
-
-  /** Reads a duration; zero for {@code off}, the default. */
-  Duration durationOrOff(String key) {
-    return value(
-        key,
-        Duration.ZERO,
-        "off",
-        "a duration such as 500ms, 30s, 5m or 1h, or off",
-        text -> text.equals("off") ? Duration.ZERO : parseDuration(text));
   }
 
   private static @Nullable Duration parseDuration(String text) {
@@ -415,7 +405,7 @@ final class Settings {
   void finish() {
     for (Map.Entry<String, Setting> entry : values.entrySet()) {
       String key = entry.getKey();
-      if (known.contains(key) || key.equals(RETIRED_KEY)) {
+      if (known.contains(key) || RETIRED_KEYS.contains(key)) {
         continue;
       }
       List<String> nested = known.stream().filter(k -> k.startsWith(key + ".")).toList();

@@ -63,7 +63,7 @@ class NodeConfigTest {
                     Duration.ofSeconds(30), 16_777_216, Duration.ofMinutes(10)),
                 new NodeConfig.Transfer(0),
                 new NodeConfig.Power(0, 0),
-                new NodeConfig.Telemetry("", null, false, Duration.ZERO, null, "datadog", true),
+                new NodeConfig.Telemetry("", null, false, null, "datadog", true),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
                 List.of(),
@@ -135,7 +135,6 @@ class NodeConfigTest {
               otlp: http://collector:4318
             log:
               format: json
-              slowRequests: 500ms
             policy:
               replaceVoterAfter: 5m
             jobs:
@@ -192,13 +191,7 @@ class NodeConfigTest {
                 new NodeConfig.Transfer(5L << 30),
                 new NodeConfig.Power(20, 90),
                 new NodeConfig.Telemetry(
-                    "http://collector:4318",
-                    null,
-                    true,
-                    Duration.ofMillis(500),
-                    null,
-                    "datadog",
-                    true),
+                    "http://collector:4318", null, true, null, "datadog", true),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
                 List.of(),
@@ -311,10 +304,8 @@ class NodeConfigTest {
   }
 
   @Test
-  void slowRequestsAreLoggedOnlyIfAskedFor() throws Exception {
-    assertThat(load("").telemetry().slowRequests()).isZero();
-    assertThat(load("log: {slowRequests: off}\n").telemetry().slowRequests()).isZero();
-    refused("log: {slowRequests: all}\n", ":1: 'log.slowRequests' must be a duration such as");
+  void ignoresTheThresholdOfTheSlowLogOfEarlierReleases() throws Exception {
+    assertThat(load("log: {slowRequests: 500ms}\n").telemetry()).isEqualTo(load("").telemetry());
   }
 
   @Test

@@ -4,9 +4,8 @@
  *
  * <p>Start reading at {@link io.rhizome.node.observability.telemetry.Metrics}, which reads other
  * packages' counters on each scrape. Only {@link
- * io.rhizome.node.observability.telemetry.OtlpTracing} and the slow request log run on the request
- * path, and only if configured. Features register their own metrics. No other package uses
- * OpenTelemetry or Logback.
+ * io.rhizome.node.observability.telemetry.OtlpTracing} runs on the request path, and only if
+ * configured. Features register their own metrics. No other package uses OpenTelemetry or Logback.
  *
  * <p>A span: {@code OtlpTracing} -> {@code SpanSpool} -> {@code DiskQueue}; then {@code
  * SenderThread} -> {@code QueueSender}, with {@code SendSchedule} -> {@code OutboundHttp}.

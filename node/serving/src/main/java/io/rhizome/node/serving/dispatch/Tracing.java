@@ -3,7 +3,6 @@ package io.rhizome.node.serving.dispatch;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.error.ServingError;
-import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Request;
 import java.util.function.Function;
@@ -37,9 +36,6 @@ public interface Tracing {
 
     /** Records the queue and compute times. */
     void times(long queueNanos, long computeNanos);
-
-    /** Records the peer's report in the span of a remote attempt. */
-    default void reported(HopReport report) {}
 
     /** Ends the span successfully. */
     void end();

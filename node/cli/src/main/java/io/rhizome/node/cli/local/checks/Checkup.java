@@ -39,7 +39,7 @@ public final class Checkup {
               "http\\.(bind|certificate|containers|corsOrigins|key|plaintext|port|proxiedClients)",
               "identity\\.(authority|meshKey|roster)",
               "jobs\\.(dataPort|enabled|forced|forgetNodeAfter|maxBytes|port)",
-              "log\\.(format|slowRequests)",
+              "log\\.format",
               "mesh\\.(advertise|bind|discover|port)",
               "policy\\.replaceVoterAfter|power\\.(idleWatts|maxWatts)|transfer\\.maxRate",
               "request\\.(defaultTimeout|maxBytes|streamIdleTimeout)",

@@ -50,6 +50,7 @@ import io.rhizome.node.observability.alerts.AlertService;
 import io.rhizome.node.observability.diagnosis.ProblemService;
 import io.rhizome.node.observability.drift.DriftEndpoints;
 import io.rhizome.node.observability.overview.ReportEndpoints;
+import io.rhizome.node.observability.requests.RequestEndpoint;
 import io.rhizome.node.pipelines.PipelineEndpoints;
 import io.rhizome.node.policy.access.Access;
 import io.rhizome.node.policy.access.PortAuthenticator;
@@ -270,6 +271,7 @@ final class RestFixture implements AutoCloseable {
                           .add(),
                   routes -> new AdminEndpoints(routes).add(),
                   routes -> new EngineEndpoints(routes).add(),
+                  RequestEndpoint::add,
                   routes ->
                       new OllamaEndpoints(
                               routes,
