@@ -20,6 +20,7 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -140,6 +141,55 @@ final class MetricsIT {
     assertThat(new ArrayList<>(buckets.values())).isSorted();
     assertThat(buckets.get(Double.POSITIVE_INFINITY))
         .isEqualTo(after.get(BYSTANDER - 1).sum(took, "from", "client"));
+  }
+
+  @Test
+  void anyNodeFindsARequestByTheIdInItsAnswer() throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(uri(BYSTANDER, "/v2/models/digits/infer"))
+            .POST(HttpRequest.BodyPublishers.ofString("{\"inputs\": []}"))
+            .timeout(LIMIT)
+            .build();
+    HttpHeaders answer =
+        HttpClient.newHttpClient().send(request, BodyHandlers.discarding()).headers();
+    String id = answer.firstValue("x-request-id").orElseThrow();
+
+    JsonNode found =
+        JSON.readTree(mesh.tryToOperate(HOLDER, "mesh", "requests", id, "--json").out())
+            .at("/requests/0");
+
+    assertThat(found.path("id").asText()).isEqualTo(id);
+    assertThat(found.path("entry").asText()).isEqualTo(mesh.node(BYSTANDER).name());
+    assertThat(found.path("failure").asText()).isEqualTo("invalid");
+  }
+
+  @Test
+  void aBenchReachesTheHoldersAndCountsOnlyAsItsOwnApp() throws Exception {
+    double before = total(scrapeAll(), "rhizome_requests_total");
+
+    JsonNode step =
+        JSON.readTree(
+                mesh.tryToOperate(
+                        BYSTANDER,
+                        "model",
+                        "bench",
+                        Digits.MODEL,
+                        "--max-users",
+                        "1",
+                        "--step",
+                        "1ms",
+                        "--json")
+                    .out())
+            .at("/steps/0");
+
+    assertThat(step.path("succeeded").asInt()).isGreaterThanOrEqualTo(3);
+    assertThat(step.path("nodes").findValuesAsText("name"))
+        .isNotEmpty()
+        .isSubsetOf(mesh.node(HOLDER).name(), mesh.node(FETCHER).name());
+    assertThat(total(scrapeAll(), "rhizome_requests_total")).isEqualTo(before);
+    Awaitility.await()
+        .atMost(LIMIT)
+        .until(() -> mesh.tryToOperate(HOLDER, "status", "--csv").out().contains(",(bench),"));
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.certificates.ReplaceAuthorityCommand;
 import io.rhizome.node.cli.drift.DriftCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
+import io.rhizome.node.cli.infer.BenchCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
 import io.rhizome.node.cli.job.JobCommand;
@@ -36,6 +37,7 @@ import io.rhizome.node.cli.local.setup.SealCommand;
 import io.rhizome.node.cli.local.setup.UpCommand;
 import io.rhizome.node.cli.mesh.EventsCommand;
 import io.rhizome.node.cli.mesh.NodesCommand;
+import io.rhizome.node.cli.mesh.RequestsCommand;
 import io.rhizome.node.cli.mesh.StatusCommand;
 import io.rhizome.node.cli.mesh.TopCommand;
 import io.rhizome.node.cli.model.PinCommand;
@@ -137,11 +139,13 @@ final class CommandTree {
           new Verb("mesh", "init", InitCommand.class),
           new Verb("mesh", "top", TopCommand.class),
           new Verb("mesh", "events", EventsCommand.class),
+          new Verb("mesh", "requests", RequestsCommand.class),
           new Verb("mesh", "rotate-key", RotateKeyCommand.class),
           new Verb("mesh", "replace-ca", ReplaceAuthorityCommand.class),
           new Verb("model", "pin", PinCommand.class),
           new Verb("model", "unpin", UnpinCommand.class),
           new Verb("model", "explain", ExplainCommand.class),
+          new Verb("model", "bench", BenchCommand.class),
           new Verb("drift", "set", DriftSetCommand.class),
           new Verb("policy", "ls", GetCommand.class),
           new Verb("policy", "apply", ApplyCommand.class),
