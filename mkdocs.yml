@@ -132,6 +132,7 @@ nav:
           - reference/alerts.md
           - reference/drift.md
           - reference/telemetry.md
+          - reference/capacity.md
       - Research:
           - reference/simulator.md
           - reference/graphs.md
