@@ -241,6 +241,7 @@ final class GuardTableIT {
     // The mock answers these routes with the request.
     String usage = ",\"usage\":{\"input_tokens\":1,\"output_tokens\":2}}";
     String echoed = CHAT_BODY.replaceFirst("}$", usage);
+    String ranked = input.replaceFirst("}$", usage);
     List<Row> rows = new ArrayList<>();
     Stream.of(
             WayIn.grpc(request),
@@ -259,10 +260,10 @@ final class GuardTableIT {
             toEngine("/v1/{path}", "", echoed),
             toEngine("/chat/completions", "", CHAT_BODY),
             toEngine("/completion", "", echoed),
-            toEngine("/rerank", "", echoed),
-            toEngine("/v1/rerank", "", echoed),
+            toEngine("/rerank", "", ranked),
+            toEngine("/v1/rerank", "", ranked),
             toEngine("/v1/audio/transcriptions", "", echoed),
-            toEngine("/v2/rerank", "", echoed),
+            toEngine("/v2/rerank", "", ranked),
             toEngine("/infill", "", echoed),
             toEngine("/tokenize", "", echoed),
             toEngine("/detokenize", "", echoed),
