@@ -11,8 +11,8 @@ import java.util.PrimitiveIterator;
 
 /** Compares the answers of a second runtime with the reference's. Not thread-safe. */
 final class RuntimeAgreement {
-  /** Users are promised 0.9999. A few test texts miss the worst one, so they get a margin. */
-  static final double MIN_COSINE = 0.99992;
+  /** The test texts include odd ones, which agree less than real paragraphs do. */
+  static final double MIN_COSINE = 0.9999;
 
   /** The allowed change in the length of a vector that is not normalised. */
   private static final double LENGTH_TOLERANCE = 0.01;

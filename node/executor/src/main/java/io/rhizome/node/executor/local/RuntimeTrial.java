@@ -130,10 +130,10 @@ final class RuntimeTrial {
           runtime.load(resident.manifest(), files, Files.createDirectories(scratch), settings);
       ResidentModel trying = resident.withModel(candidate);
       RuntimeAgreement agreement = new RuntimeAgreement(samples.ofTexts(), settings.bfloat16());
-      compare(trying, samples.timed(), agreement);
       Verdict verdict = earlier.isPresent() ? earlier.get() : measure(trying, settings, agreement);
       stop.check();
       candidate.complete();
+      compare(trying, samples.timed(), agreement);
       compare(resident.withModel(candidate::runOnAllCores), samples.timed(), agreement);
       Result result = new Result(verdict, candidate);
       FileTrees.delete(scratch);
@@ -155,6 +155,7 @@ final class RuntimeTrial {
 
   private Verdict measure(ResidentModel trying, Settings settings, RuntimeAgreement agreement)
       throws RejectedException, InferenceException {
+    compare(trying, samples.timed(), agreement);
     double product = 1;
     for (List<Tensor> request : samples.timed()) {
       product *= timeShare(trying, request);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * a lone call take half as long again. So this class compiles both, and each call chooses.
  *
  * <p>A lone call computes on the calling thread, without a handoff. A call in a crowd goes to a
- * stream's own thread, because OpenVINO ties each calling thread to one stream, even a busy one.
+ * stream's own thread: with several streams, OpenVINO never computes on the caller.
  */
 final class CpuModel implements SecondRuntime.Candidate {
   /** Each stream has buffers and generated code of its own. With more cores, each gets several. */
@@ -38,13 +38,16 @@ final class CpuModel implements SecondRuntime.Candidate {
   private final Manifest manifest;
   private final SecondRuntime.Settings settings;
   private final int threadsPerCall;
-  private final CompiledModel forCrowd;
+  private final int cores;
 
   /** Only one call at a time may use all cores; shared by all models. */
   private final Semaphore allCores;
 
   /** The {@code ov_model_t}; 0 once the model is complete. */
   private long graph;
+
+  /** Has one stream and one thread until the model is complete. Only then is it shared. */
+  private CompiledModel forCrowd;
 
   private volatile @Nullable CompiledModel forLoneCall;
 
@@ -65,9 +68,10 @@ final class CpuModel implements SecondRuntime.Candidate {
     this.manifest = manifest;
     this.settings = settings;
     this.allCores = allCores;
+    this.cores = cores;
     this.threadsPerCall = CallThreads.forWorkers(cores);
     try {
-      this.forCrowd = compile(Math.min(cores, MAX_STREAMS), cores);
+      this.forCrowd = compile(1, 1);
     } catch (InferenceException e) {
       OpenVinoApi.modelFree(graph);
       throw e;
@@ -102,6 +106,9 @@ final class CpuModel implements SecondRuntime.Candidate {
   @Override
   public void complete() throws InferenceException {
     if (threadsPerCall > 1) {
+      CompiledModel onOneCore = forCrowd;
+      forCrowd = compile(Math.min(cores, MAX_STREAMS), cores);
+      onOneCore.close();
       forLoneCall = compile(1, threadsPerCall);
     }
     freeGraph();
@@ -118,6 +125,8 @@ final class CpuModel implements SecondRuntime.Candidate {
     if (lone == null
         || CallThreads.forCaller() < Math.max(2, threadsPerCall / 2)
         || !allCores.tryAcquire()) {
+      // A call on the caller with one thread hides its failure, and leaves the previous result.
+      // Only a trial may risk that, because it compares every answer.
       boolean isOnTrial = graph != 0;
       return runRows(forCrowd, isOnTrial, inputs, stop);
     }

@@ -24,6 +24,7 @@ import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the real OpenVINO with ONNX Runtime. */
@@ -141,7 +143,7 @@ class OpenVinoTest {
   }
 
   @Test
-  void aCancelledCallLeavesTheModelUsableButAFailedOneDoesNot() throws Exception {
+  void aCancelledCallLeavesTheModelUsable() throws Exception {
     try (Candidate model = openVino.load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
       List<Tensor> before = model.run(tokens(5));
       int[] looks = {0};
@@ -156,12 +158,41 @@ class OpenVinoTest {
           .isInstanceOfSatisfying(
               InferenceException.class, e -> assertThat(e.code()).isEqualTo(Code.CANCELLED));
       assertThat(model.run(tokens(5))).isEqualTo(before);
+    }
+  }
 
-      assertThatThrownBy(() -> model.run(List.of(tokens(5).get(0), tokens(7).get(1))))
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "2, false", "2, true"})
+  void aFailedCallIsReportedAndEndsTheUseOfTheModel(int workers, boolean alone) throws Exception {
+    try (Candidate model =
+        new OpenVino(libraries, workers)
+            .load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
+      model.complete();
+      var unused = alone ? model.runOnAllCores(tokens(5)) : model.run(tokens(5));
+      List<Tensor> unequal = List.of(tokens(5).get(0), tokens(7).get(1));
+
+      assertThatThrownBy(() -> (alone ? model.runOnAllCores(unequal) : model.run(unequal)).size())
           .isInstanceOfSatisfying(
               InferenceException.class, e -> assertThat(e.code()).isEqualTo(Code.MODEL_FAILED));
       assertThatThrownBy(() -> model.run(tokens(5))).hasMessage("an earlier call failed");
     }
+  }
+
+  /** On another thread, OpenVINO would seem to take a hundredth of the reference's time. */
+  @Test
+  void aModelOnTrialComputesOnTheCallingThread() throws Exception {
+    try (LoadedModel right = reference.load(ENCODER, RESOURCES, Device.CPU);
+        Candidate model = openVino.load(ENCODER, RESOURCES, scratch, new Settings(false, false))) {
+      assertThat(threadNanosOf(model)).isGreaterThan(threadNanosOf(right) / 15);
+    }
+  }
+
+  private static long threadNanosOf(LoadedModel model) throws InferenceException {
+    List<Tensor> call = tokens(2_048);
+    var unused = model.run(call);
+    long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    unused = model.run(call);
+    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start;
   }
 
   @Test
