@@ -9,6 +9,7 @@ from pathlib import Path
 import numpy as np
 import timm
 import torch
+import transformers
 from huggingface_hub import hf_hub_download
 from PIL import Image
 from skimage import data
@@ -25,6 +26,20 @@ def write_models(folder: Path) -> None:
     torch.save(network.state_dict(), folder / "resnet-weights.pth")
     trace(network, example, check_trace=False).save(str(folder / "resnet.pt"))
     torch.onnx.export(network, example, folder / "resnet.onnx", input_names=["pixels"])
+
+
+def write_text_model(folder: Path, name: str, repository: str) -> None:
+    tokenizer = transformers.AutoTokenizer.from_pretrained(repository)
+    tokenizer.backend_tokenizer.save(str(folder / f"{name}-tokenizer.json"))
+    network = transformers.AutoModelForSequenceClassification.from_pretrained(repository).eval()
+    example = dict(tokenizer(["a short text", "another"], padding=True, return_tensors="pt"))
+    shapes = {key: {0: torch.export.Dim.AUTO, 1: torch.export.Dim.AUTO} for key in example}
+    torch.onnx.export(network, (), folder / f"{name}.onnx", kwargs=example, dynamic_shapes=shapes)
+
+
+def write_vit(folder: Path) -> None:
+    network = transformers.AutoModelForImageClassification.from_pretrained("google/vit-base-patch16-224").eval()
+    torch.onnx.export(network, (torch.rand(1, 3, 224, 224),), folder / "vit.onnx", input_names=["pixels"])
 
 
 def write_photo(file: Path, size: tuple[int, int]) -> None:
@@ -49,6 +64,10 @@ def write_samples(folder: Path) -> None:
 if __name__ == "__main__":
     target = Path(sys.argv[1])
     write_models(target)
+    write_text_model(target, "ranker", "cross-encoder/ms-marco-MiniLM-L6-v2")
+    write_text_model(target, "distilbert", "distilbert/distilbert-base-uncased-finetuned-sst-2-english")
+    write_vit(target)
+    write_photo(target / "small.jpg", (450, 300))
     write_photo(target / "photo.jpg", (1920, 1080))
     write_photo(target / "phone.jpg", (4000, 3000))
     write_samples(target / "samples")

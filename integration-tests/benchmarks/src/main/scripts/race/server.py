@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The node's rival: ResNet-50 and MiniLM behind FastAPI, with the files of prepare.py and the libraries' defaults."""
+"""The node's rival: real models behind FastAPI, with the files of prepare.py and the libraries' defaults."""
 
 import argparse
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cache
 from io import BytesIO
 from pathlib import Path
@@ -38,7 +38,8 @@ def open_onnxruntime(model: Path) -> Network:
     from onnxruntime import InferenceSession
 
     session = InferenceSession(f"{model}.onnx")
-    return lambda tensors: session.run(None, tensors)[0]
+    names = [declared.name for declared in session.get_inputs()]
+    return lambda tensors: session.run(None, {name: tensors[name] for name in names})[0]
 
 
 def open_openvino(model: Path) -> Network:
@@ -46,8 +47,9 @@ def open_openvino(model: Path) -> Network:
     sys.modules["openvino_telemetry"] = None  # type: ignore[assignment]
     from openvino import Core
 
-    # On some processors the default is 16 bits, which gives other answers.
-    compiled = Core().compile_model(f"{model}.onnx", "CPU", {"INFERENCE_PRECISION_HINT": "f32"})
+    # Its default is bfloat16, if the processor has that.
+    compiled = Core().compile_model(f"{model}.onnx", "CPU")
+    names = [declared.any_name for declared in compiled.inputs]
     idle: SimpleQueue[Any] = SimpleQueue()
 
     def infer(tensors: Tensors) -> np.ndarray:
@@ -55,7 +57,7 @@ def open_openvino(model: Path) -> Network:
             request = idle.get_nowait()
         except Empty:
             request = compiled.create_infer_request()
-        output = request.infer(tensors)[0]
+        output = request.infer({name: tensors[name] for name in names})[0]
         idle.put(request)
         return output
 
@@ -79,36 +81,64 @@ def open_pytorch(model: Path) -> Network:
 RUNTIMES = {"onnxruntime": open_onnxruntime, "openvino": open_openvino, "pytorch": open_pytorch}
 
 
-def classify(network: Network, jpeg: bytes) -> list[dict[str, Any]]:
-    """Returns the five likeliest classes."""
-    image: Image.Image = Image.open(BytesIO(jpeg))
-    if image.mode != "RGB":
-        image = image.convert("RGB")
-    width, height = (side * RESIZED_SIDE // min(image.size) for side in image.size)
-    x, y = (round((side - CROPPED_SIDE) / 2) for side in (width, height))
-    resized = np.asarray(image.resize((width, height), Image.Resampling.BICUBIC))
-    planes = np.moveaxis(resized[y : y + CROPPED_SIDE, x : x + CROPPED_SIDE], 2, 0).astype(np.float32, order="C")
-    logits = network({"pixels": ((planes - MEAN) / DEVIATION)[np.newaxis]})[0]
+def likeliest(logits: np.ndarray) -> list[dict[str, Any]]:
     scores = np.exp(logits - logits.max())
     return [{"class": best, "score": scores[best] / scores.sum()} for best in np.argsort(-scores)[:5]]
 
 
-def embed(network: Network, tokenizer: Tokenizer, texts: list[str]) -> list[dict[str, Any]]:
-    """Returns the normalized mean of each text's token vectors."""
-    tokens = [tokenizer.encode(text).ids for text in texts]
-    answers: list[dict[str, Any]] = [{} for _ in texts]
-    waiting = sorted(zip(tokens, answers, strict=True), key=lambda pair: -len(pair[0]))
+def open_image(jpeg: bytes) -> Image.Image:
+    image: Image.Image = Image.open(BytesIO(jpeg))
+    return image if image.mode == "RGB" else image.convert("RGB")
+
+
+def classify_with_vit(network: Network, jpeg: bytes) -> list[dict[str, Any]]:
+    resized = np.asarray(open_image(jpeg).resize((CROPPED_SIDE, CROPPED_SIDE), Image.Resampling.BILINEAR))
+    planes = np.moveaxis(resized, 2, 0).astype(np.float32, order="C")
+    return likeliest(network({"pixels": (planes / 127.5 - 1)[np.newaxis]})[0])
+
+
+def classify_with_resnet(network: Network, jpeg: bytes) -> list[dict[str, Any]]:
+    image = open_image(jpeg)
+    width, height = (side * RESIZED_SIDE // min(image.size) for side in image.size)
+    x, y = (round((side - CROPPED_SIDE) / 2) for side in (width, height))
+    resized = np.asarray(image.resize((width, height), Image.Resampling.BICUBIC))
+    planes = np.moveaxis(resized[y : y + CROPPED_SIDE, x : x + CROPPED_SIDE], 2, 0).astype(np.float32, order="C")
+    return likeliest(network({"pixels": ((planes - MEAN) / DEVIATION)[np.newaxis]})[0])
+
+
+def run_texts(network: Network, tokenizer: Tokenizer, texts: list[Any]) -> Iterator[tuple[int, int, np.ndarray]]:
+    """Yields the index, the number of tokens and the output of each text or pair of texts."""
+    waiting = sorted(enumerate(tokenizer.encode_batch(texts)), key=lambda pair: -len(pair[1]))
     while waiting:
         batch, waiting = waiting[:TEXTS_IN_BATCH], waiting[TEXTS_IN_BATCH:]
-        ids, mask, types = np.zeros((3, len(batch), len(batch[0][0])), np.int64)
-        for row, (text, _) in enumerate(batch):
-            ids[row, : len(text)] = text
+        ids, mask, types = np.zeros((3, len(batch), len(batch[0][1])), np.int64)
+        for row, (_, text) in enumerate(batch):
+            ids[row, : len(text)] = text.ids
             mask[row, : len(text)] = 1
-        states = network({"input_ids": ids, "attention_mask": mask, "token_type_ids": types})
-        for state, (text, answer) in zip(states, batch, strict=True):
-            total = state[: len(text)].sum(axis=0)
-            answer["embedding"] = total / np.sqrt(total @ total)
+            types[row, : len(text)] = text.type_ids
+        outputs = network({"input_ids": ids, "attention_mask": mask, "token_type_ids": types})
+        for output, (index, text) in zip(outputs, batch, strict=True):
+            yield index, len(text), output
+
+
+def embed(network: Network, tokenizer: Tokenizer, body: dict[str, Any]) -> list[dict[str, Any]]:
+    """Returns the normalized mean of each text's token vectors."""
+    answers: list[dict[str, Any]] = [{} for _ in body["input"]]
+    for index, tokens, states in run_texts(network, tokenizer, body["input"]):
+        total = states[:tokens].sum(axis=0)
+        answers[index]["embedding"] = total / np.sqrt(total @ total)
     return answers
+
+
+def rank(network: Network, tokenizer: Tokenizer, body: dict[str, Any]) -> list[dict[str, Any]]:
+    pairs = [(body["query"], text) for text in body["documents"]]
+    scores = [{"index": index, "logit": float(logits[0])} for index, _, logits in run_texts(network, tokenizer, pairs)]
+    return sorted(scores, key=lambda score: -score["logit"])
+
+
+def label(network: Network, tokenizer: Tokenizer, body: dict[str, Any]) -> list[dict[str, Any]]:
+    ((_, _, logits),) = run_texts(network, tokenizer, body["inputs"][0]["data"])
+    return likeliest(logits)
 
 
 def respond(data: list[dict[str, Any]]) -> Response:
@@ -118,22 +148,38 @@ def respond(data: list[dict[str, Any]]) -> Response:
 def create_app(runtime: str, folder: Path) -> FastAPI:
     app = FastAPI()
     network = cache(lambda name: RUNTIMES[runtime](folder / name))
-    tokenizer = Tokenizer.from_file(str(folder / "minilm-tokenizer.json"))
-    tokenizer.no_padding()
-    tokenizer.enable_truncation(MAX_TOKENS)
+
+    @cache
+    def tokenizer(name: str) -> Tokenizer:
+        loaded = Tokenizer.from_file(str(folder / f"{name}-tokenizer.json"))
+        loaded.no_padding()
+        loaded.enable_truncation(MAX_TOKENS)
+        return loaded
+
+    async def answer_texts(task: Callable[..., list[dict[str, Any]]], name: str, request: Request) -> Response:
+        body = orjson.loads(await request.body())
+        return respond(await run_in_threadpool(task, network(name), tokenizer(name), body))
 
     @app.get("/health")
     def get_health() -> Response:
         return Response()
 
-    @app.post("/classes")
-    async def post_image(request: Request) -> Response:
-        return respond(await run_in_threadpool(classify, network("resnet"), await request.body()))
+    @app.post("/classes/{name}")
+    async def post_image(name: str, request: Request) -> Response:
+        classify = classify_with_vit if name == "vit" else classify_with_resnet
+        return respond(await run_in_threadpool(classify, network(name), await request.body()))
 
     @app.post("/v1/embeddings")
     async def post_texts(request: Request) -> Response:
-        texts = orjson.loads(await request.body())["input"]
-        return respond(await run_in_threadpool(embed, network("minilm"), tokenizer, texts))
+        return await answer_texts(embed, "minilm", request)
+
+    @app.post("/v1/rerank")
+    async def post_passages(request: Request) -> Response:
+        return await answer_texts(rank, "ranker", request)
+
+    @app.post("/v2/models/distilbert/infer")
+    async def post_sentence(request: Request) -> Response:
+        return await answer_texts(label, "distilbert", request)
 
     return app
 

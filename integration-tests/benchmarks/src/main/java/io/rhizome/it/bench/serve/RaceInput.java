@@ -20,8 +20,11 @@ import java.util.stream.Stream;
 sealed interface RaceInput {
   RaceInput PHOTO = new Jpeg("photo.jpg", "a JPEG of 1,920 by 1,080 pixels");
   RaceInput PHONE = new Jpeg("phone.jpg", "a JPEG of 12 million pixels");
+  RaceInput SMALL = new Jpeg("small.jpg", "a JPEG of 450 by 300 pixels");
   RaceInput QUERY = new Texts(1, 10, 10, "a text of ten words");
   RaceInput DOCUMENT = new Texts(64, 40, 200, "64 passages of 40 to 200 words");
+  RaceInput PASSAGES = new Passages("a query and 32 passages of 30 to 90 words");
+  RaceInput SENTENCE = new Sentence("a sentence of ten words");
 
   String description();
 
@@ -61,16 +64,86 @@ sealed interface RaceInput {
     @Override
     public RaceRequest toScript(int port, RaceModel model, Path files, long seed)
         throws IOException {
-      return new RaceRequest(port, "/classes", Files.readAllBytes(files.resolve(file)), BINARY);
+      String path = model == RaceModel.VIT ? "/classes/vit" : "/classes/resnet";
+      return new RaceRequest(port, path, Files.readAllBytes(files.resolve(file)), BINARY);
     }
 
     @Override
     public boolean agrees(RaceModel model, JsonNode node, JsonNode script) {
+      return classesAgree(model, node, script);
+    }
+
+    static boolean classesAgree(RaceModel model, JsonNode node, JsonNode script) {
       String[] scoreAndClass = node.requiredAt("/outputs/0/data/0").asText().split(":", 3);
       JsonNode best = script.requiredAt("/data/0");
       double difference = Double.parseDouble(scoreAndClass[0]) - best.required("score").asDouble();
       return scoreAndClass[1].equals(best.required("class").asText())
           && (model == RaceModel.RESNET_INT8 || Math.abs(difference) <= SCORE_TOLERANCE);
+    }
+  }
+
+  private static RaceRequest post(int port, String path, Map<String, ?> body) throws IOException {
+    return new RaceRequest(
+        port, path, new ObjectMapper().writeValueAsBytes(body), "Content-Type: application/json");
+  }
+
+  /** Random passages for the rerank API. */
+  record Passages(String description) implements RaceInput {
+    @Override
+    public RaceRequest toNode(int port, RaceModel model, Path files, long seed) throws IOException {
+      List<String> texts = new Texts(32, 30, 90, "").draw(seed);
+      return post(
+          port,
+          "/v1/rerank",
+          Map.of(
+              "model",
+              model.modelName(),
+              "query",
+              "when does the ferry leave",
+              "documents",
+              texts));
+    }
+
+    @Override
+    public RaceRequest toScript(int port, RaceModel model, Path files, long seed)
+        throws IOException {
+      return toNode(port, model, files, seed);
+    }
+
+    @Override
+    public boolean agrees(RaceModel model, JsonNode node, JsonNode script) {
+      return node.path("results").size() == script.path("data").size()
+          && node.requiredAt("/results/0/index").equals(script.requiredAt("/data/0/index"));
+    }
+  }
+
+  /** A random sentence for a classifier. */
+  record Sentence(String description) implements RaceInput {
+    @Override
+    public RaceRequest toNode(int port, RaceModel model, Path files, long seed) throws IOException {
+      Map<String, Object> text =
+          Map.of(
+              "name",
+              "text",
+              "datatype",
+              "BYTES",
+              "shape",
+              List.of(1),
+              "data",
+              new Texts(1, 10, 10, "").draw(seed));
+      return post(
+          port, "/v2/models/" + model.modelName() + "/infer", Map.of("inputs", List.of(text)));
+    }
+
+    @Override
+    public RaceRequest toScript(int port, RaceModel model, Path files, long seed)
+        throws IOException {
+      return toNode(port, model, files, seed);
+    }
+
+    @Override
+    public boolean agrees(RaceModel model, JsonNode node, JsonNode script) {
+      return Jpeg.classesAgree(model, node, script);
     }
   }
 
@@ -84,11 +157,12 @@ sealed interface RaceInput {
 
     @Override
     public RaceRequest toNode(int port, RaceModel model, Path files, long seed) throws IOException {
+      return post(port, "/v1/embeddings", Map.of("model", model.modelName(), "input", draw(seed)));
+    }
+
+    List<String> draw(long seed) {
       Random random = new Random(seed);
-      List<String> texts = Stream.generate(() -> text(random)).limit(count).toList();
-      byte[] body =
-          new ObjectMapper().writeValueAsBytes(Map.of("model", model.modelName(), "input", texts));
-      return new RaceRequest(port, "/v1/embeddings", body, "Content-Type: application/json");
+      return Stream.generate(() -> text(random)).limit(count).toList();
     }
 
     @Override

@@ -13,11 +13,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import org.awaitility.Awaitility;
 
 /** A node with default settings, and its rival scripts. Models and scripts start on first use. */
 final class RaceMesh implements MeshRow.Workload {
@@ -34,9 +37,11 @@ final class RaceMesh implements MeshRow.Workload {
   private final Path files;
   private final String python = pathIn(PYTHON).orElseThrow().toString();
   private final Map<String, LoopbackServer> scripts = new HashMap<>();
+  private final Set<RaceModel> settled = EnumSet.noneOf(RaceModel.class);
   private boolean hasNewModels;
 
-  private RaceMesh(LocalMesh mesh, Optional<Path> cache) throws IOException, InterruptedException {
+  private RaceMesh(LocalMesh mesh, Optional<Path> cache, boolean keepsModels)
+      throws IOException, InterruptedException {
     this.mesh = mesh;
     files = cache.orElse(mesh.directory()).resolve("files");
     if (!Files.exists(files)) {
@@ -44,7 +49,9 @@ final class RaceMesh implements MeshRow.Workload {
       run(List.of(python, script("prepare.py"), partial.toString()));
       Files.move(partial, files);
     }
-    cache.ifPresent(folder -> mesh.<AutoCloseable>own(() -> store(folder)));
+    cache
+        .filter(folder -> keepsModels)
+        .ifPresent(folder -> mesh.<AutoCloseable>own(() -> store(folder)));
     mesh.startAll();
   }
 
@@ -56,15 +63,20 @@ final class RaceMesh implements MeshRow.Workload {
             "set " + PYTHON + " to the path of a Python with " + SCRIPTS + "/requirements.txt");
   }
 
-  static RaceMesh start(Checkout checkout) throws IOException, InterruptedException {
+  /** Starts the node. With {@code keepsModels}, it has the models of earlier runs. */
+  static RaceMesh start(Checkout checkout, boolean keepsModels)
+      throws IOException, InterruptedException {
     Optional<Path> cache = pathIn(CACHE);
-    Optional<Path> stored = cache.map(folder -> folder.resolve(STORED_MESH)).filter(Files::exists);
+    Optional<Path> stored =
+        cache
+            .map(folder -> folder.resolve(STORED_MESH))
+            .filter(file -> keepsModels && Files.exists(file));
     PortPlan ports = PortPlan.free(1, new Random());
     LocalMesh mesh =
         stored.isPresent()
             ? LocalMesh.unpack(checkout, stored.get(), 1, ports)
             : LocalMesh.createWith(checkout, checkout.launcher(), 1, ports);
-    return mesh.setUp(() -> new RaceMesh(mesh, cache));
+    return mesh.setUp(() -> new RaceMesh(mesh, cache, keepsModels));
   }
 
   /** Returns the folder that {@code prepare.py} has filled. */
@@ -74,7 +86,7 @@ final class RaceMesh implements MeshRow.Workload {
 
   /** Gives the node a model unless it has it, and returns the node's HTTP port. */
   int nodePort(RaceModel model) throws IOException, InterruptedException {
-    Path mark = mesh.directory().resolve(model.modelName() + ".pushed");
+    Path mark = markOf(model);
     if (!Files.exists(mark)) {
       List<String> words = new ArrayList<>(List.of(mesh.checkout().launcher().toString(), "model"));
       words.addAll(model.command(files));
@@ -87,6 +99,23 @@ final class RaceMesh implements MeshRow.Workload {
       hasNewModels = true;
     }
     return mesh.node(1).httpPort();
+  }
+
+  private Path markOf(RaceModel model) {
+    return mesh.directory().resolve(model.modelName() + ".pushed");
+  }
+
+  /** Waits until the node has loaded all its models, and has chosen a runtime for each. */
+  void awaitRuntimes() {
+    for (RaceModel model : RaceModel.values()) {
+      if (Files.exists(markOf(model)) && settled.add(model)) {
+        Awaitility.await("the choice of a runtime for " + model.modelName())
+            .atMost(COMMAND_LIMIT)
+            .until(
+                () -> mesh.tryToOperate(1, "model", "show", model.modelName()).out(),
+                shown -> shown.contains(" ready") && !shown.contains("is being tried"));
+      }
+    }
   }
 
   /** Starts the script with a runtime unless it runs, and returns its port. */

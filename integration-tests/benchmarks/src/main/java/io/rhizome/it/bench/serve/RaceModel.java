@@ -8,6 +8,9 @@ import java.util.Locale;
 /** A model of the race. */
 enum RaceModel {
   MINILM,
+  RANKER,
+  DISTILBERT,
+  VIT,
   RESNET,
   RESNET_INT8,
   RESNET_TORCHSCRIPT;
@@ -19,7 +22,7 @@ enum RaceModel {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** Returns the runtimes of the scripts that the node races with this model. */
+  /** Returns the runtimes of the scripts that the node races; the first computes in 32 bits. */
   List<String> rivals() {
     return this == RESNET_TORCHSCRIPT ? List.of("pytorch") : List.of("onnxruntime", "openvino");
   }
@@ -28,6 +31,10 @@ enum RaceModel {
   List<String> command(Path files) {
     return switch (this) {
       case MINILM -> List.of("pull", "hf://sentence-transformers/all-MiniLM-L6-v2");
+      case RANKER -> List.of("pull", "hf://cross-encoder/ms-marco-MiniLM-L6-v2");
+      case DISTILBERT ->
+          List.of("pull", "hf://distilbert/distilbert-base-uncased-finetuned-sst-2-english");
+      case VIT -> List.of("pull", "hf://google/vit-base-patch16-224");
       case RESNET -> List.of("pull", RESNET_SOURCE);
       case RESNET_INT8 ->
           List.of(

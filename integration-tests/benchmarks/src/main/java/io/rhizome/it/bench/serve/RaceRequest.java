@@ -15,6 +15,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 
@@ -68,6 +69,23 @@ final class RaceRequest {
         answers++;
       } while (!done.getAsBoolean());
       return answers;
+    }
+  }
+
+  /** Sends the request at a steady pace on one connection, and returns the mean time of one. */
+  double meanMillis(int count, Duration interval) throws IOException, InterruptedException {
+    try (Socket socket = connect()) {
+      InputStream in = new BufferedInputStream(socket.getInputStream());
+      long nanos = 0;
+      for (int i = 0; i < count; i++) {
+        long start = System.nanoTime();
+        socket.getOutputStream().write(bytes);
+        readAnswer(in);
+        long took = System.nanoTime() - start;
+        nanos += took;
+        TimeUnit.NANOSECONDS.sleep(interval.toNanos() - took);
+      }
+      return nanos / 1e6 / count;
     }
   }
 

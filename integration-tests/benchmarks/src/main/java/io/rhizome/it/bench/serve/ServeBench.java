@@ -26,6 +26,9 @@ public final class ServeBench extends MeshBenchmark<MeshRow.Mesh> {
           new RaceRow("query", RaceModel.MINILM, RaceInput.QUERY, 1, Beside.NOTHING, 10),
           new RaceRow("document", RaceModel.MINILM, RaceInput.DOCUMENT, 1, Beside.NOTHING, 3),
           new RaceRow("beside", RaceModel.MINILM, RaceInput.QUERY, 1, Beside.DOCUMENTS, 1),
+          new RaceRow("rank", RaceModel.RANKER, RaceInput.PASSAGES, 1, Beside.NOTHING, 3),
+          new RaceRow("label", RaceModel.DISTILBERT, RaceInput.SENTENCE, 1, Beside.NOTHING, 10),
+          new RaceRow("vit", RaceModel.VIT, RaceInput.SMALL, 1, Beside.NOTHING, 3),
           new RaceRow("busy", RaceModel.RESNET, RaceInput.PHOTO, 1, Beside.BUSY_THREADS, 1),
           new RaceRow("torch", RaceModel.RESNET_TORCHSCRIPT, RaceInput.PHOTO, 1, Beside.NOTHING, 3),
           new RaceRow("int8", RaceModel.RESNET_INT8, RaceInput.PHOTO, 4, Beside.NOTHING, 3));
@@ -37,7 +40,7 @@ public final class ServeBench extends MeshBenchmark<MeshRow.Mesh> {
 
   private static List<MeshRow<?>> allRows() {
     List<MeshRow<?>> rows = new ArrayList<>(RACE);
-    rows.addAll(List.of(new MemoryRow(), new MinilmRow(), new CrowdedRow()));
+    rows.addAll(List.of(new FirstQueriesRow(), new MemoryRow(), new MinilmRow(), new CrowdedRow()));
     return rows;
   }
 
@@ -51,7 +54,8 @@ public final class ServeBench extends MeshBenchmark<MeshRow.Mesh> {
     return """
         From photo to int8, one node and FastAPI scripts take turns over HTTP, all with their defaults.
         A turn's time is its length over its answers. ratio: the node's median over that of the faster
-        script. wrong: scripts whose answer differs from the node's. The other rows use gRPC.
+        script. wrong: 1 if the node's answer differs from that of the script with 32 bits. The rows
+        after first use gRPC.
         """
         .lines()
         .toList();
@@ -69,6 +73,7 @@ public final class ServeBench extends MeshBenchmark<MeshRow.Mesh> {
             found
                 .reported("beside_documents", "beside.documents_ratio")
                 .against(SCRIPT, Figure.Better.LOWER),
+            found.reported("first", "first.ratio"),
             found.reported("beside_documents_per_s", "beside.documents_per_s"),
             found.none(
                 "wrong", RACE.stream().map(row -> row.name() + ".wrong").toArray(String[]::new)),
