@@ -259,6 +259,10 @@ final class SettingsPage {
         "`XDG_DATA_HOME`",
         "commands",
         "holds `rhizome/mesh`, the mesh that `rhizome up` creates without a directory");
+    page.row(
+        "`RHIZOME_OPENVINO`",
+        "nodes",
+        "another directory with [OpenVINO](serving.md#runtimes)'s libraries, or `off`");
     page.row("`DJL_CACHE_DIR`", "nodes", "where PyTorch's libraries are unpacked");
     page.row(
         "`PYTORCH_LIBRARY_PATH`",
