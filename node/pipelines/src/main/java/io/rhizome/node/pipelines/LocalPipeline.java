@@ -130,6 +130,10 @@ final class LocalPipeline implements AutoCloseable {
     session = factory.session(spec, previous == null ? null : previous.session);
     roundNanos = nowNanos;
     scene = previous == null ? factory.scene(spec, nowNanos) : previous.scene;
+    if (previous != null) {
+      // A changed document plays its file again.
+      scene.setPlayedFile("");
+    }
     pin = previous == null ? factory.pin(spec) : previous.pin;
     unstrandedNanos = nowNanos;
     sinks = factory.sinks(spec);
@@ -174,6 +178,9 @@ final class LocalPipeline implements AutoCloseable {
       now.run().onListened(Math.min(MAX_ROUND_NANOS, nowNanos - roundNanos));
     }
     roundNanos = nowNanos;
+    if (now != null && now.reader().hasEnded() && now.run().isIdle()) {
+      scene.setPlayedFile(now.reader().fileId());
+    }
     if (now != null) {
       // A sensor's errors are in its own state. A camera's leave its state stale.
       boolean blind = spec.source() instanceof PipelineSpec.Video && !stats.stepFault().isEmpty();
@@ -386,7 +393,8 @@ final class LocalPipeline implements AutoCloseable {
             stats,
             factory.runtime());
     return new Running(
-        new SourceReader(spec.name(), source, run, stats, factory.runtime()),
+        new SourceReader(
+            spec.name(), source, scene.notes().getPlayedFile(), run, stats, factory.runtime()),
         run,
         recent,
         observers);

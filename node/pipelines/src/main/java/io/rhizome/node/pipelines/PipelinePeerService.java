@@ -52,8 +52,7 @@ final class PipelinePeerService extends PipelinePeerServiceGrpc.PipelinePeerServ
 
   @Override
   public void getFrame(GetPipelineFrameRequest request, StreamObserver<PipelineFrame> observer) {
-    PipelineService.respond(
-        () -> views.frameOwn(request.getName(), CallingPeer.KEY.get()), observer);
+    PipelineService.respond(() -> views.frameOwn(request, CallingPeer.KEY.get()), observer);
   }
 
   @Override

@@ -164,6 +164,11 @@ final class PipelineRun implements AutoCloseable {
     return window.oldest().map(task -> nowNanos - task.input.arrivedNanos()).orElse(0L);
   }
 
+  /** True if the results of all inputs so far are published. */
+  synchronized boolean isIdle() {
+    return window.oldest().isEmpty() && window.waiting().isEmpty();
+  }
+
   /** False after a defect has ended the run's thread. */
   boolean isAlive() {
     return thread.isAlive();

@@ -209,8 +209,9 @@ final class PipelineViews {
     return recent(request.getName(), reader).after(request.getCursor());
   }
 
-  /** Returns the latest frame. A viewer gets it only if the pipeline allows that. */
-  CompletableFuture<PipelineFrame> frame(String name, boolean forViewer) {
+  /** Returns a frame. A viewer gets it only if the pipeline allows that. */
+  CompletableFuture<PipelineFrame> frame(GetPipelineFrameRequest request, boolean forViewer) {
+    String name = request.getName();
     if (forViewer && !find(name).spec.viewers()) {
       throw Status.PERMISSION_DENIED
           .withDescription(
@@ -219,13 +220,13 @@ final class PipelineViews {
                   + "'; its spec.viewers would let viewers see them")
           .asRuntimeException();
     }
-    GetPipelineFrameRequest request = GetPipelineFrameRequest.newBuilder().setName(name).build();
     return askOwner(
-        name, PipelinePeerServiceGrpc.getGetFrameMethod(), request, () -> frameOwn(name, self));
+        name, PipelinePeerServiceGrpc.getGetFrameMethod(), request, () -> frameOwn(request, self));
   }
 
-  CompletableFuture<PipelineFrame> frameOwn(String name, NodeId reader) {
-    return CompletableFuture.supplyAsync(recent(name, reader)::frame, blocking);
+  CompletableFuture<PipelineFrame> frameOwn(GetPipelineFrameRequest request, NodeId reader) {
+    RecentResults recent = recent(request.getName(), reader);
+    return CompletableFuture.supplyAsync(() -> recent.frame(request.getNumber()), blocking);
   }
 
   private RecentResults recent(String name, NodeId reader) {

@@ -99,6 +99,7 @@ final class ResultPublisher {
     ObjectNode json = result.writeTo(describe(input));
     ObjectWatch objects = observers.objects();
     Frame frame = input.frame();
+    boolean isNewFind = !repeated && !result.findings().isEmpty();
     if (objects != null && frame != null) {
       if (isHealthEvent(input)) {
         recent.add(json.toString());
@@ -113,7 +114,7 @@ final class ResultPublisher {
       observers.notes().accept(objects.notes());
       observers.states().setState("", objects.counts());
       objects.annotate(json);
-      recent.setFrame(input, json.toString());
+      recent.setFrame(input, json.toString(), isNewFind);
       return;
     }
     // A retained or late message is old. It must neither replace the error of a silent device nor
@@ -126,7 +127,7 @@ final class ResultPublisher {
       recent.add(json.toString());
     }
     if (input.hasImage()) {
-      recent.setFrame(input, json.toString());
+      recent.setFrame(input, json.toString(), isNewFind);
     }
     for (Feed feed : feeds) {
       if (isHealthEvent(input)) {

@@ -189,7 +189,7 @@ public final class RunFactory {
   ResultPublisher.Observers observers(PipelineSpec spec, SceneKeeper scene) {
     boolean live = Objects.requireNonNull(spec.source()).isLive();
     if (!live || spec.objects() == null) {
-      scene.setNotes(SceneNotes.getDefaultInstance());
+      scene.setNotes(SceneNotes.newBuilder().setPlayedFile(scene.notes().getPlayedFile()).build());
     }
     return new ResultPublisher.Observers(
         spec.site(),

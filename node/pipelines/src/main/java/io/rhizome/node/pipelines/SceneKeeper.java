@@ -49,13 +49,22 @@ final class SceneKeeper {
     notes = latest;
   }
 
+  /** Notes the file that was played to its end, or none. */
+  void setPlayedFile(String id) {
+    if (!notes.getPlayedFile().equals(id)) {
+      notes = notes.toBuilder().setPlayedFile(id).build();
+    }
+  }
+
   /**
    * Saves the notes if that is due, and returns those to send with a claim. One thread calls it.
    */
   Optional<SceneNotes> onRound(long nowNanos, boolean owner) {
     SceneNotes now = notes;
     boolean due =
-        (owner && now.getEvents() != saved.getEvents()) || nowNanos - savedNanos >= SAVE_NANOS;
+        (owner && now.getEvents() != saved.getEvents())
+            || !now.getPlayedFile().equals(saved.getPlayedFile())
+            || nowNanos - savedNanos >= SAVE_NANOS;
     if (due && !now.equals(saved) && !saving.getAndSet(true)) {
       savedNanos = nowNanos;
       blocking.execute(this::save);

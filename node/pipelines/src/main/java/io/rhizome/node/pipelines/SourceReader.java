@@ -18,22 +18,29 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
 
   private final String pipeline;
   private final InputSource source;
+
+  /** The {@link InputSource#fileId} of a file that an earlier run has played, or empty. */
+  private final String playedFile;
+
   private final PipelineRun run;
   private final PipelineStats stats;
   private final WorkerThread thread;
   private volatile Health health = Health.CONNECTING;
   private volatile String fault = "";
   private volatile String remedy = "";
+  private volatile String fileId = "";
   private volatile boolean ended;
 
   SourceReader(
       String pipeline,
       InputSource source,
+      String playedFile,
       PipelineRun run,
       PipelineStats stats,
       NodeRuntime runtime) {
     this.pipeline = pipeline;
     this.source = source;
+    this.playedFile = playedFile;
     this.run = run;
     this.stats = stats;
     thread = runtime.worker("source-" + pipeline, this::read);
@@ -43,7 +50,12 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
   private void read() throws InterruptedException {
     while (!ended) {
       try {
-        source.read(this);
+        fileId = source.fileId();
+        if (!fileId.isEmpty() && fileId.equals(playedFile)) {
+          onFlowing();
+        } else {
+          source.read(this);
+        }
         ended = true;
       } catch (RefusedLoginException e) {
         fault = String.valueOf(e.getMessage());
@@ -110,6 +122,10 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
   /** The remedy for {@link #fault}; empty unless it has one of its own. */
   String remedy() {
     return remedy;
+  }
+
+  String fileId() {
+    return fileId;
   }
 
   boolean hasEnded() {

@@ -31,6 +31,11 @@ public interface InputSource extends AutoCloseable {
    */
   void read(Receiver receiver) throws IOException, InterruptedException;
 
+  /** Identifies the frames of a file that is played once; empty for other sources. Blocks. */
+  default String fileId() {
+    return "";
+  }
+
   /** Returns the reason why the inputs of a source that works are late or lost. Thread-safe. */
   default Optional<Shortfall> shortfall() {
     return Optional.empty();

@@ -158,6 +158,15 @@ public final class VideoSource implements InputSource {
         });
   }
 
+  @Override
+  public String fileId() {
+    try {
+      return video.isLive() ? "" : describeStream();
+    } catch (IOException reportedByTheRead) {
+      return "";
+    }
+  }
+
   /** Returns a text that is the same for two reads only if they give the same frames. */
   private String describeStream() throws IOException {
     Path file = videos.resolve(video.file());
