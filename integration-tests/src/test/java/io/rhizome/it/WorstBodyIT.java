@@ -275,6 +275,7 @@ final class WorstBodyIT {
         "GET /admin/v1/explain",
         "GET /admin/v1/console",
         "GET /admin/v1/drift",
+        "GET /admin/v1/nodes/{node}/effects",
         "GET /admin/v1/nodes/{node}/engines",
         "GET /admin/v1/nodes/{node}/removal",
         "GET /admin/v1/nodes/{node}/requests",

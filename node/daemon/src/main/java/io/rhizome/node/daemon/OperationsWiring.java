@@ -2,6 +2,7 @@
 package io.rhizome.node.daemon;
 
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.daemon.admin.ActionPreviews;
 import io.rhizome.node.daemon.admin.AdminFeature;
 import io.rhizome.node.daemon.admin.AdminService;
 import io.rhizome.node.daemon.admin.NodePause;
@@ -79,6 +80,7 @@ final class OperationsWiring {
         new RouteExplainer(
             serving,
             requests.names,
+            cluster.membership,
             cluster.id,
             cluster.self.region(),
             cluster.loops,
@@ -94,6 +96,7 @@ final class OperationsWiring {
             cluster.members,
             this::status,
             explainer,
+            new ActionPreviews(requests.names, models.placement::findWithdrawnByUnload),
             new LoadSurvey(requests.forwarder, cluster.runtime),
             cluster.channels::describePath,
             overview,

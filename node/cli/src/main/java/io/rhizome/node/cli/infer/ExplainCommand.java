@@ -258,16 +258,12 @@ public final class ExplainCommand implements Callable<Integer> {
   private static String outcome(ExplainResponse response) {
     String router = " (router " + response.getRouter() + ")";
     if (response.getChosen().isEmpty()) {
-      return "no node can serve it: "
-          + switch (response.getRefusal()) {
-            case "NO_HOLDER" ->
-                response.getAway().isEmpty() ? "no usable node holds it" : response.getAway();
-            case "FORBIDDEN" -> "policy forbids every holder";
-            case "OVERLOADED" -> "every holder is full";
-            case "HOP_LIMIT" -> "the hop limit is reached";
-            default -> "no holder can be reached";
-          }
-          + router;
+      // A node of release 0.6 gives only the code.
+      String reason =
+          response.getRefusalReason().isEmpty()
+              ? response.getRefusal()
+              : response.getRefusalReason();
+      return "no node can serve it: " + reason + router;
     }
     String chosen =
         response.getHoldersList().stream()

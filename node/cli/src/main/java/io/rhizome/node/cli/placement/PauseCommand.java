@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
+import io.rhizome.node.cli.options.EffectsQuestion;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.PreviewActionRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,6 +23,7 @@ import picocli.CommandLine.Spec;
 public class PauseCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodesChoice target = new NodesChoice();
+  @Mixin EffectsQuestion question = new EffectsQuestion();
 
   /** True if this command pauses the node, false if it resumes it. */
   boolean paused() {
@@ -33,6 +36,12 @@ public class PauseCommand implements Callable<Integer> {
     return target.onEach(
         spec.commandLine().getErr(),
         (client, prefix) -> {
+          if (paused()) {
+            question.confirm(
+                client,
+                PreviewActionRequest.newBuilder().setAction("pause"),
+                spec.commandLine().getErr());
+          }
           var unused =
               client
                   .adminWithProof(operator)

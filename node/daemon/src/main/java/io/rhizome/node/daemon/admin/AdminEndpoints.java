@@ -2,12 +2,14 @@
 package io.rhizome.node.daemon.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Splitter;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.MethodDescriptor;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.mesh.feature.AdminRoutes;
+import io.rhizome.node.mesh.feature.Permission;
 import io.rhizome.node.mesh.feature.RequestFields;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc.AdminServiceStub;
@@ -17,6 +19,7 @@ import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.LoadModelRequest;
 import io.rhizome.v1.NodeQuery;
 import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.PreviewActionRequest;
 import io.rhizome.v1.RemoveModelRequest;
 import io.rhizome.v1.UnloadModelRequest;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +42,7 @@ public final class AdminEndpoints {
     routes.adminGet(
         "mesh", routes.observe(query -> routes.call(admin::getOverview, overviewRequest(query))));
     routes.adminGet("explain", routes.observe(this::explain));
+    routes.adminGet("nodes/{node}/effects", routes.guarded(Permission.OBSERVE, this::preview));
     // Every proof begins with this node's challenge. Strangers must not cause calls to peers.
     HttpService ownChallenge = routes.open((ctx, query) -> challenge(query));
     HttpService peerChallenge = routes.observe(this::challenge);
@@ -58,7 +62,8 @@ public final class AdminEndpoints {
 
   private static GetOverviewRequest overviewRequest(JsonNode query) {
     RequestFields fields =
-        RequestFields.lenient(query, "filter", "offset", "limit", "focus", "site_details");
+        RequestFields.lenient(
+            query, "filter", "offset", "limit", "focus", "site_details", "model_summaries");
     NodeQuery page =
         NodeQuery.newBuilder()
             .setFilter(fields.text("filter"))
@@ -68,7 +73,8 @@ public final class AdminEndpoints {
     GetOverviewRequest.Builder request =
         GetOverviewRequest.newBuilder()
             .setFocus(fields.text("focus"))
-            .setSiteDetails(fields.queryFlag("site_details"));
+            .setSiteDetails(fields.queryFlag("site_details"))
+            .setModelSummaries(fields.queryFlag("model_summaries"));
     return (page.equals(NodeQuery.getDefaultInstance()) ? request : request.setPage(page)).build();
   }
 
@@ -84,6 +90,22 @@ public final class AdminEndpoints {
             .setTenant(fields.text("tenant"))
             .setPriority(fields.text("priority"))
             .setBytes(fields.whole("bytes"))
+            .build());
+  }
+
+  /** Only a node itself knows its pins. Other actions may be for a node that is away. */
+  private CompletableFuture<JsonNode> preview(ServiceRequestContext ctx, JsonNode query) {
+    RequestFields fields = new RequestFields(query, "action", "models", "version");
+    NodeId node = AdminRoutes.nodeInPath(ctx);
+    String action = fields.requiredText("action");
+    AdminServiceStub asked = action.equals("unload") ? adminOf(node) : admin;
+    return routes.call(
+        asked.withDeadlineAfter(CHALLENGE_TIMEOUT_SECONDS, TimeUnit.SECONDS)::previewAction,
+        PreviewActionRequest.newBuilder()
+            .setAction(action)
+            .setNodeId(node.toString())
+            .addAllModels(Splitter.on(',').omitEmptyStrings().split(fields.text("models")))
+            .setVersion(fields.whole("version"))
             .build());
   }
 

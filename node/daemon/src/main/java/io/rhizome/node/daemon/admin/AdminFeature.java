@@ -45,7 +45,7 @@ public final class AdminFeature implements Feature {
     return isPaused.getAsBoolean()
         ? List.of(
             ProblemKind.NODE_PAUSED.ofThisNode(
-                "paused: other nodes serve its requests",
+                "paused: it runs no requests",
                 "run `rhizome node resume --on " + Problem.THIS_NODE + "`"))
         : List.of();
   }

@@ -12,6 +12,7 @@ import io.rhizome.node.engines.ollama.OllamaModels;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.mesh.feature.MethodPermissions;
 import io.rhizome.node.mesh.feature.Permission;
+import io.rhizome.node.mesh.feature.UnaryResponses;
 import io.rhizome.node.mesh.identity.OperatorProofs;
 import io.rhizome.node.mesh.members.EngineResidency;
 import io.rhizome.node.mesh.members.KnownMembers;
@@ -32,6 +33,7 @@ import io.rhizome.node.serving.dispatch.NodeLoad;
 import io.rhizome.node.serving.ports.grpc.AccessGuard;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.v1.ActionPreview;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ChallengeResponse;
@@ -50,6 +52,7 @@ import io.rhizome.v1.LoadModelRequest;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.PauseNodeResponse;
+import io.rhizome.v1.PreviewActionRequest;
 import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.PushModelResponse;
 import io.rhizome.v1.RemoveModelRequest;
@@ -87,6 +90,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
               AdminServiceGrpc.getGetOverviewMethod(),
               AdminServiceGrpc.getListModelsMethod(),
               AdminServiceGrpc.getShowModelMethod(),
+              AdminServiceGrpc.getPreviewActionMethod(),
               AdminServiceGrpc.getExplainMethod())
           .largeRequests(Integer.MAX_VALUE, AdminServiceGrpc.getPushModelMethod());
 
@@ -98,6 +102,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final KnownMembers members;
   private final Supplier<StatusResponse> status;
   private final RouteExplainer explainer;
+  private final ActionPreviews previews;
   private final LoadSurvey loads;
   private final Function<NodeId, MeshChannels.PathText> paths;
   private final MeshOverview overview;
@@ -117,6 +122,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       KnownMembers members,
       Supplier<StatusResponse> status,
       RouteExplainer explainer,
+      ActionPreviews previews,
       LoadSurvey loads,
       Function<NodeId, MeshChannels.PathText> paths,
       MeshOverview overview,
@@ -136,6 +142,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.members = members;
     this.status = status;
     this.explainer = explainer;
+    this.previews = previews;
     this.loads = loads;
     this.paths = paths;
     this.overview = overview;
@@ -233,10 +240,28 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private void getKnownOverview(
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
+    List<NodeInfo> nodes = ModelStates.addTo(listAll(view));
     ModelResponses.answer(
-        overview.of(
-            view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of(), paths))),
-        response -> response,
+        overview.of(view, request, nodes),
+        response -> {
+          GetOverviewResponse.Builder all = response.toBuilder();
+          if (request.hasPage() && request.getModelSummaries()) {
+            all.getTotalsBuilder()
+                .addAllModelSummaries(ModelStates.summarize(nodes, named.names()));
+          }
+          return all.build();
+        },
+        observer);
+  }
+
+  private List<NodeInfo> listAll(MembershipView view) {
+    return ownNames.addTo(MeshListings.nodes(view, members, Map.of(), paths));
+  }
+
+  @Override
+  public void previewAction(PreviewActionRequest request, StreamObserver<ActionPreview> observer) {
+    UnaryResponses.send(
+        members.far().findAll().thenCompose(all -> previews.of(request, listAll(membership.get()))),
         observer);
   }
 

@@ -133,7 +133,7 @@ final class MeshListings {
             ModelNames.Target current = names.current(model, 0);
             row.setCurrent(current.model().equals(model) && current.version() == held.version());
             if (names.versions().waiting(model) == held.version() && !names.isSetByPolicy(model)) {
-              row.setNeededCopies((int) (names.versions().replacedCopies(model) / 2 + 1));
+              row.setNeededCopies(ModelStates.neededCopies(model, names));
             }
           }
           response.addModels(row);

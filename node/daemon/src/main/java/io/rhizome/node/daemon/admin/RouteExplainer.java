@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.daemon.admin;
 
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.mesh.members.Weights;
@@ -32,14 +34,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Explains how a request would be routed. Thread-safe. */
 public final class RouteExplainer {
   private static final int DEFAULT_BYTES = 1_000;
+  private static final String PAUSED = "paused";
 
   private final Serving serving;
   private final ModelNames names;
+  private final Supplier<MembershipView> membership;
   private final NodeId self;
   private final String region;
   private final EventLoops loops;
@@ -53,6 +58,7 @@ public final class RouteExplainer {
   public RouteExplainer(
       Serving serving,
       ModelNames names,
+      Supplier<MembershipView> membership,
       NodeId self,
       String region,
       EventLoops loops,
@@ -61,6 +67,7 @@ public final class RouteExplainer {
     this.loops = loops;
     this.serving = serving;
     this.names = names;
+    this.membership = membership;
     this.self = self;
     this.region = region;
   }
@@ -140,6 +147,10 @@ public final class RouteExplainer {
       serving.sharers(request).forEach(id -> response.addSharedBy(serving.view().nameOf(id)));
     }
     explanation.holders().forEach(holder -> response.addHolders(describe(request, holder)));
+    addPausedHolders(request, response);
+    if (response.getChosen().isEmpty()) {
+      response.setRefusalReason(describeRefusal(response));
+    }
     explanation
         .changes()
         .forEach(
@@ -153,6 +164,45 @@ public final class RouteExplainer {
       addFallbacks(request, explanation, response);
     }
     return response.build();
+  }
+
+  /** A paused node advertises its models as stored, so the router does not see it. */
+  private void addPausedHolders(Request request, ExplainResponse.Builder response) {
+    for (Member member : membership.get().members().values()) {
+      if (member.status().usable() && member.state().labels().containsKey("paused")) {
+        member.state().models().stream()
+            .filter(held -> held.model().equals(request.model()))
+            .filter(held -> request.version() == 0 || held.version() == request.version())
+            .findFirst()
+            .ifPresent(
+                held ->
+                    response
+                        .addHoldersBuilder()
+                        .setNodeId(member.id().toString())
+                        .setName(serving.view().nameOf(member.id()))
+                        .setVersion(held.version())
+                        .setVerdict(PAUSED)
+                        .setExcluded(true)
+                        .setLoadAgeMicros(-1));
+      }
+    }
+  }
+
+  private static String describeRefusal(ExplainResponse.Builder response) {
+    return switch (response.getRefusal()) {
+      case "NO_HOLDER" -> {
+        if (!response.getAway().isEmpty()) {
+          yield response.getAway();
+        }
+        yield response.getHoldersList().stream().anyMatch(each -> each.getVerdict().equals(PAUSED))
+            ? "its holders are paused; run `rhizome node resume`"
+            : "no usable node holds it";
+      }
+      case "FORBIDDEN" -> "policy forbids every holder";
+      case "OVERLOADED" -> "every holder is full";
+      case "HOP_LIMIT" -> "the hop limit is reached";
+      default -> "no holder can be reached";
+    };
   }
 
   private void addFallbacks(Request request, Explanation own, ExplainResponse.Builder response) {

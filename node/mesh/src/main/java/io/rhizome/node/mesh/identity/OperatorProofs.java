@@ -27,6 +27,7 @@ public final class OperatorProofs {
       Set.of(
           "rhizome.v1.AdminService/Status",
           "rhizome.v1.AdminService/ListNodes",
+          "rhizome.v1.AdminService/PreviewAction",
           "rhizome.v1.AdminService/PauseNode",
           "rhizome.v1.CommandRelayService/RelayCommand",
           "rhizome.v1.EngineService/AttachEngine",

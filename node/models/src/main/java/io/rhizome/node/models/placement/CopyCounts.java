@@ -72,7 +72,7 @@ final class CopyCounts {
       return ready < wanted || lacksStandby || !shortSites.isEmpty();
     }
 
-    Problem problem() {
+    Problem problem(List<String> awayHolders) {
       String summary =
           lacksStandby
               ? "model %s has no standby, so it is lost with its node".formatted(model)
@@ -81,7 +81,13 @@ final class CopyCounts {
         summary =
             "model %s lacks copies at %s".formatted(model, Names.some(shortSites, MAX_NAMED_SITES));
       }
-      return ProblemKind.MODEL_SHORT.of(model, "", summary, "see `rhizome placement status`");
+      String start =
+          awayHolders.isEmpty()
+              ? ""
+              : "start %s, which had a copy, or "
+                  .formatted(Names.some(awayHolders, MAX_NAMED_SITES));
+      return ProblemKind.MODEL_SHORT.of(
+          model, "", summary, start + "see `rhizome placement status`");
     }
   }
 
@@ -180,6 +186,16 @@ final class CopyCounts {
             Comparator.comparing((Count count) -> !count.isShort()).thenComparingInt(Count::ready));
   }
 
+  private List<String> awayHolders(String model) {
+    return membership.get().members().values().stream()
+        .filter(member -> !member.status().usable())
+        .filter(
+            member -> member.state().models().stream().anyMatch(held -> held.model().equals(model)))
+        .map(member -> member.state().labels().getOrDefault("name", member.id().shortName()))
+        .sorted()
+        .toList();
+  }
+
   private int allowed(PlacementRule rule, MembershipView members, List<NodeId> nodes) {
     return (int)
         nodes.stream()
@@ -217,7 +233,7 @@ final class CopyCounts {
     problems =
         counts.stream()
             .filter(count -> shortFor.getOrDefault(count.model(), 0) >= PATIENCE)
-            .map(Count::problem)
+            .map(count -> count.problem(awayHolders(count.model())))
             .toList();
     shown =
         counts.stream()

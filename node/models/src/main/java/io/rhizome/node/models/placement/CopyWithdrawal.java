@@ -108,9 +108,7 @@ final class CopyWithdrawal {
     // The unload of a mere standby ends nothing that other nodes serve.
     List<VersionKey> leading = keys(own.stream().filter(this::isPinnedOrLoaded));
     List<VersionKey> all = keys(own.stream());
-    Predicate<Replica> keepsInUse =
-        copy -> copy.state().isServed() && (copy.pinned() || !leading.contains(copy.key()));
-    Reach reach = new Reach(keepsInUse, false, leading);
+    Reach reach = reachOfUnload(leading);
     // Standbys go first, or requests would load them. The second pass sees the unloads that ran on
     // other nodes at the same time.
     return findUnused(model, leading, reach)
@@ -126,6 +124,22 @@ final class CopyWithdrawal {
             },
             blocking)
         .thenComposeAsync(count -> decline(model, all, reach).thenApply(done -> count), blocking);
+  }
+
+  private static Reach reachOfUnload(List<VersionKey> leading) {
+    Predicate<Replica> keepsInUse =
+        copy -> copy.state().isServed() && (copy.pinned() || !leading.contains(copy.key()));
+    return new Reach(keepsInUse, false, leading);
+  }
+
+  /** Finds the versions that {@link #unload} would withdraw from other nodes now. */
+  CompletableFuture<List<Long>> previewUnload(String model, long version) {
+    List<VersionKey> leading =
+        policy.hasStandbys(model)
+            ? keys(held(model, version).stream().filter(this::isPinnedOrLoaded))
+            : List.of();
+    return findUnused(model, leading, reachOfUnload(leading))
+        .thenApply(unused -> unused.stream().map(VersionKey::version).toList());
   }
 
   /** Takes requests off the versions whose copies are about to go from all nodes. */

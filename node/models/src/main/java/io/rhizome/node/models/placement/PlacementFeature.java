@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
@@ -128,6 +129,11 @@ public final class PlacementFeature implements Feature {
         self.site(),
         "The old version %d of %s was deleted from %s."
             .formatted(deleted.version(), deleted.name(), self.name()));
+  }
+
+  /** Finds the versions that an operator's unload on this node would take off other nodes too. */
+  public CompletableFuture<List<Long>> findWithdrawnByUnload(String model, long version) {
+    return withdrawal.previewUnload(model, version);
   }
 
   public JobCopies jobCopies() {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RolloutRevisions {
   /** The reason of a verdict that the document gives. */
-  private static final String BY_OPERATOR = "an operator set spec.verdict";
+  private static final String BY_OPERATOR = "an operator ended it";
 
   private RolloutRevisions() {}
 
