@@ -157,6 +157,7 @@ public final class StatusCommand implements Callable<Integer> {
         client,
         ListProblemsRequest.newBuilder()
             .setSummary(!json)
+            .setWithAlerts(true)
             .setKind(kind)
             .setSite(Objects.requireNonNullElse(reports.history.site, ""))
             .setOffset(page.offset(ProblemList.MAX_PRINTED))

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertDelivery;
 import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.TrackedAlert;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.observability.alerts.rules.AlertPolicy;
 import io.rhizome.node.observability.alerts.rules.AlertReceiver;
 import io.rhizome.node.observability.alerts.rules.AlertTracker;
@@ -73,7 +74,11 @@ final class AlertSurvey {
             .filter(delivery -> !delivery.getResolved())
             .toList();
     Set<Long> listed = new HashSet<>();
-    Comparator<AlertInfo> firingFirst = Comparator.comparing(alert -> !alert.getFiring());
+    Comparator<AlertInfo> firingFirst =
+        Comparator.comparing((AlertInfo alert) -> !alert.getFiring())
+            .thenComparing(
+                alert -> Severity.parse(alert.getProblem().getSeverity()),
+                Comparator.reverseOrder());
     for (AlertInfo alert :
         all.getAlertsList().stream()
             .map(TrackedAlert::getAlert)
@@ -81,7 +86,7 @@ final class AlertSurvey {
             .toList()) {
       long id = AlertTracker.idOf(alert);
       if (listed.add(id)) {
-        AlertInfo.Builder row = alert.toBuilder();
+        AlertInfo.Builder row = alert.toBuilder().setFullName(AlertPolicy.fullNameOf(alert));
         policy
             .silenceOf(alert, nowMillis)
             .ifPresent(silence -> row.setSilencedBy(silence.getName()));

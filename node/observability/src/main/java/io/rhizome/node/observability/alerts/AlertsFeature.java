@@ -33,6 +33,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.v1.AlertInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +50,9 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
 
   /** An owner that stays silent for this long counts as one that has delivered nothing. */
   private static final Duration PEER_LIMIT = Duration.ofSeconds(6);
+
+  /** The list of problems waits no longer for an owner's alerts. */
+  private static final Duration FIRING_LIMIT = Duration.ofSeconds(2);
 
   private final ThisNode self;
   private final PolicyStore store;
@@ -114,6 +118,30 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
             name ->
                 CompletableFuture.supplyAsync(
                     () -> probe.send(policy, name, runtime.wallMillis()), senders));
+    diagnosis.readAlertsFrom(this::listFiring);
+  }
+
+  /** Lists the firing alerts of the owners that answer soon, and over a link without a price. */
+  private CompletableFuture<List<Problem>> listFiring() {
+    ReportOwners owners = reports.owners();
+    return AlertSurvey.list(
+            policy,
+            owners,
+            owner ->
+                owners
+                        .node(owner)
+                        .filter(node -> owners.isMetered(self.site(), node.site()))
+                        .isPresent()
+                    ? CompletableFuture.completedFuture(AlertState.getDefaultInstance())
+                    : runtime.orTimeout(
+                        ask(owner, GetAlertStateRequest.getDefaultInstance()), FIRING_LIMIT),
+            runtime.wallMillis())
+        .thenApply(
+            list ->
+                list.getAlertsList().stream()
+                    .filter(AlertInfo::getFiring)
+                    .map(alert -> Problem.fromMessage(alert.getProblem()))
+                    .toList());
   }
 
   /** Raises the alerts that select what a pipeline has seen. Thread-safe; does not block. */

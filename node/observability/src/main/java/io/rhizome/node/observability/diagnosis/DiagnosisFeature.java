@@ -19,6 +19,7 @@ import io.rhizome.node.observability.reports.MeshReports;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.sites.SitesFeature;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.Report;
@@ -50,6 +51,9 @@ public final class DiagnosisFeature implements Feature {
   private final MeshLimits limits = new MeshLimits();
   private final ProblemService service = new ProblemService(this::listMesh);
 
+  private volatile Supplier<CompletableFuture<List<Problem>>> firingAlerts =
+      () -> CompletableFuture.completedFuture(List.of());
+
   public DiagnosisFeature(
       ThisNode self,
       Supplier<List<Problem>> ownProblems,
@@ -77,6 +81,11 @@ public final class DiagnosisFeature implements Feature {
             reports, self.site(), (from, to) -> links.prices().isPriced(from, to), runtime);
     overview.addMeshMetrics(this::scrapeMesh);
     reports.contribute(this::addToReport);
+  }
+
+  /** Sets the source of the firing alerts, which are built on this feature. */
+  public void readAlertsFrom(Supplier<CompletableFuture<List<Problem>>> firing) {
+    firingAlerts = firing;
   }
 
   private SitePresence presence() {
@@ -117,14 +126,15 @@ public final class DiagnosisFeature implements Feature {
             blocking);
   }
 
-  private CompletableFuture<ListProblemsResponse> listMesh(String onlySite) {
-    return reported.newest(onlySite).thenApplyAsync(this::listWith, blocking);
+  private CompletableFuture<ListProblemsResponse> listMesh(ListProblemsRequest request) {
+    CompletableFuture<List<Problem>> firing =
+        request.getWithAlerts() ? firingAlerts.get() : CompletableFuture.completedFuture(List.of());
+    return reported.newest(request.getSite()).thenCombineAsync(firing, this::listWith, blocking);
   }
 
-  private ListProblemsResponse listWith(ReportAnswer answer) {
+  private ListProblemsResponse listWith(ReportAnswer answer, List<Problem> firing) {
     ListProblemsResponse.Builder list = ListProblemsResponse.newBuilder();
-    presence()
-        .blameRelays(inMesh(answer), sites.lostRelays())
+    AlertProblems.merge(presence().blameRelays(inMesh(answer), sites.lostRelays()), firing)
         .forEach(problem -> list.addProblems(problem.toMessage()));
     answer.getMissingList().stream()
         .map(DiagnosisFeature::describe)

@@ -20,10 +20,11 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, ProblemServiceGrpc.getListProblemsMethod());
 
-  private final Function<String, CompletableFuture<ListProblemsResponse>> list;
+  private final Function<ListProblemsRequest, CompletableFuture<ListProblemsResponse>> list;
 
-  /** Creates the service. {@code list} takes a site that must be asked now, or an empty name. */
-  public ProblemService(Function<String, CompletableFuture<ListProblemsResponse>> list) {
+  /** Creates the service. {@code list} returns all problems, whatever the request selects. */
+  public ProblemService(
+      Function<ListProblemsRequest, CompletableFuture<ListProblemsResponse>> list) {
     this.list = list;
   }
 
@@ -34,10 +35,11 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
 
   private static ListProblemsRequest parse(JsonNode query) {
     RequestFields fields =
-        RequestFields.lenient(query, "summary", "kind", "site", "offset", "limit");
+        RequestFields.lenient(query, "summary", "kind", "site", "offset", "limit", "with_alerts");
     return ListProblemsRequest.newBuilder()
         .setSummary(fields.queryFlag("summary"))
         .setKind(fields.text("kind"))
+        .setWithAlerts(fields.queryFlag("with_alerts"))
         .setSite(fields.text("site"))
         .setOffset(fields.count("offset"))
         .setLimit(fields.count("limit"))
@@ -48,6 +50,6 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
   public void listProblems(
       ListProblemsRequest request, StreamObserver<ListProblemsResponse> observer) {
     UnaryResponses.send(
-        list.apply(request.getSite()).thenApply(all -> ProblemPage.of(all, request)), observer);
+        list.apply(request).thenApply(all -> ProblemPage.of(all, request)), observer);
   }
 }

@@ -106,7 +106,7 @@ public final class MeshOverview {
       if (live.isMetered(node.getSite())) {
         node.setMetered(true);
       }
-      response.addNodes(node);
+      response.addNodes(NodeHealth.addTo(node));
     }
     latest.getReportsList().stream()
         .sorted(Comparator.comparing(Report::getSite))

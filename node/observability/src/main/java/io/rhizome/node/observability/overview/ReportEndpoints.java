@@ -67,12 +67,20 @@ public final class ReportEndpoints {
   private CompletableFuture<JsonNode> events(JsonNode parameters) {
     RequestFields fields =
         new RequestFields(
-            parameters, "site", "region", "from_millis", "to_millis", "kind", "limit");
+            parameters,
+            "site",
+            "region",
+            "from_millis",
+            "to_millis",
+            "kind",
+            "limit",
+            "with_outages");
     EventQuery.Builder query =
         EventQuery.newBuilder()
             .setFromMillis(fields.whole("from_millis"))
             .setToMillis(fields.whole("to_millis"))
             .setKind(fields.text("kind"))
+            .setWithOutages(fields.queryFlag("with_outages"))
             .setLimit(fields.count("limit"));
     ifSet(fields, "site", query::setSite);
     ifSet(fields, "region", query::setRegion);

@@ -42,7 +42,28 @@ final class ReportService extends ReportServiceGrpc.ReportServiceImplBase {
 
   @Override
   public void listEvents(EventQuery query, StreamObserver<EventAnswer> observer) {
-    answer(limited(() -> reports.events(query)), observer);
+    answer(
+        limited(() -> reports.events(query).thenCompose(all -> addOutages(query, all))), observer);
+  }
+
+  private CompletableFuture<EventAnswer> addOutages(EventQuery query, EventAnswer answer) {
+    if (!query.getWithOutages()) {
+      return CompletableFuture.completedFuture(answer);
+    }
+    // Other kinds of events must not push outages beyond the limit.
+    CompletableFuture<EventAnswer> evidence =
+        answer.getTruncated()
+            ? reports
+                .events(query.toBuilder().setKind("site").build())
+                .thenCombine(
+                    reports.events(query.toBuilder().setKind("node").build()),
+                    (ofSites, ofNodes) -> ofSites.toBuilder().mergeFrom(ofNodes).build())
+            : CompletableFuture.completedFuture(answer);
+    return evidence.thenApply(
+        all ->
+            answer.toBuilder()
+                .addAllOutages(Outages.of(all.getEventsList(), reports.owners()))
+                .build());
   }
 
   private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> query) {

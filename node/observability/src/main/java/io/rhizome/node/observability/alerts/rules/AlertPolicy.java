@@ -140,11 +140,20 @@ public record AlertPolicy(
   public Optional<SilenceInfo> silenceOf(AlertInfo alert, long nowMillis) {
     return silencesAt(nowMillis).stream()
         .filter(
-            silence -> matches(silence.getAlert(), alert.getRule(), alert.getProblem().getKind()))
+            silence ->
+                silence.getAlert().contains("/")
+                    ? matches(silence.getAlert(), fullNameOf(alert))
+                    : matches(silence.getAlert(), alert.getRule(), alert.getProblem().getKind()))
         .filter(silence -> matches(silence.getSubject(), alert.getProblem().getSubject()))
         .filter(silence -> matches(silence.getSite(), alert.getProblem().getSite()))
         .findFirst()
         .or(() -> outages.silenceOf(Problem.fromMessage(alert.getProblem()), nowMillis));
+  }
+
+  /** Returns the name by which a Silence covers this alert, and no other of its subject. */
+  public static String fullNameOf(AlertInfo alert) {
+    return String.join(
+        "/", alert.getRule(), alert.getProblem().getKind(), alert.getProblem().getSeverity());
   }
 
   private static boolean matches(String glob, String... names) {
