@@ -180,7 +180,7 @@ public final class MeshRules implements ProposalGuard {
           || kind.equals(Kind.UPGRADE.text())
           || kind.equals(CertifiedHosts.KIND)
           || change.key().equals(Origin.ENDORSEMENT)
-          || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
+          || (kind.equals(EnrollmentKind.REVOKED.text()) && !mayRevoke(proposal, change))
           || (kind.equals(NodeCertificate.KIND) && change.body() != null)
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {
         throw denied(
@@ -191,9 +191,10 @@ public final class MeshRules implements ProposalGuard {
   }
 
   /** A revocation cannot be deleted, so a sign-in could otherwise fill policy for good. */
-  private static boolean revokesNodeOrSigner(Proposal proposal, Change revocation) {
+  private static boolean mayRevoke(Proposal proposal, Change revocation) {
     String id = revocation.key().name();
-    return proposal.changes().stream()
+    return revocation.key().equals(PolicySnapshot.UPGRADE_FINISHED)
+        || proposal.changes().stream()
             .anyMatch(change -> change.key().equals(EnrollmentKind.NODE.key(id)))
         || Delegation.in(proposal.proof().signature().toArray())
             .filter(delegation -> delegation.delegate().toString().equals(id))
