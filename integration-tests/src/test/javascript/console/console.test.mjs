@@ -3,19 +3,20 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import { promisify } from "node:util";
 import { LAN_HOST, launchBrowser } from "./browser.mjs";
 import { startProxy } from "./proxy.mjs";
-import { sampleFleet, sampleResponses, totalsOf } from "./sample-mesh.mjs";
+import { completeRecording, sampleFleet, sampleResponses } from "./sample-mesh.mjs";
 
 const [nodeUrl, setup] = process.argv.slice(2);
 const { viewerKey, clientKey, operatorKey, launcher, nodeAddress, spareEngine, sparePorts, scratch } =
   JSON.parse(setup);
 const MARKUP = "<img id=injected src=x>";
-// The answers of a real node, a minute after the site warehouse was cut off. The mesh lacks its totals.
-const OUTAGE = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
+// The answers of a real node, a minute after the site warehouse was cut off.
+const RECORDING = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
+const OUTAGE = JSON.stringify(completeRecording(JSON.parse(RECORDING)));
 const VIEWS = [
   "Sites",
   "Machines",
@@ -41,8 +42,9 @@ const proxy = await startProxy(nodeUrl, responses);
 // A sign-in belongs to an origin, so the page is signed in only behind this proxy.
 const operatorProxy = await startProxy(nodeUrl, responses);
 const browser = await launchBrowser();
-const page = await browser.newPage({ viewport: DESKTOP, reducedMotion: "reduce", timezoneId: "UTC" });
-page.setDefaultTimeout(90_000);
+const profile = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", timezoneId: "UTC" });
+const page = await profile.newPage();
+profile.setDefaultTimeout(90_000);
 let baseUrl;
 
 // Every test also checks for script errors, policy violations, foreign requests and injected elements.
@@ -68,6 +70,8 @@ after(async () => {
 const region = (name) => page.getByRole("region", { name, exact: true });
 const click = (name, within = page) => within.getByRole("button", { name, exact: true }).first().click();
 const navigation = page.getByRole("navigation", { name: "Views" });
+const dialog = page.getByRole("dialog");
+const choose = (name, option) => page.getByRole("combobox", { name, exact: true }).selectOption(option);
 const chooseModel = (name) => page.getByRole("combobox", { name: "Model" }).selectOption(name);
 
 async function follow(name) {
@@ -85,6 +89,26 @@ async function follow(name) {
 
 const run = async (...words) => (await promisify(execFile)(words[0], words.slice(1))).stdout.trim();
 const operate = (...words) => run(launcher, ...words, "--node", nodeAddress, "--operator-key", operatorKey);
+
+async function apply(...documents) {
+  const file = `${scratch}/documents.yaml`;
+  writeFileSync(file, documents.map((each) => JSON.stringify(each)).join("\n---\n"));
+  await operate("apply", "-f", file);
+}
+
+/** Lets the next chat get these events of a stream. */
+function answerWith(choices, headers = {}) {
+  const body = choices.map((choice) => `data: ${JSON.stringify({ choices: [choice] })}\n\n`).join("");
+  return page.route("**/v1/chat/completions", (route) => route.fulfill({ body, headers }), { times: 1 });
+}
+
+/** Holds the next chat of a tab open, without an answer. */
+const leaveUnanswered = (tab) => tab.route("**/v1/chat/completions", () => {}, { times: 1 });
+
+async function say(text, tab = page) {
+  await tab.getByLabel("Message").fill(text);
+  await click("Send", tab);
+}
 
 async function sees(text, within = page.locator("main")) {
   try {
@@ -184,6 +208,10 @@ test("answers sentences, a chat and tensors", async () => {
   await click("Send");
   await sees(/POSITIVE\s*0.982/);
   await sees(MARKUP, region("Answer"));
+  await sees("Answered by sentiment version 1", region("Path"));
+  await page.getByLabel("one sentence per line").fill("good ".repeat(900));
+  await click("Send");
+  await sees("The model read only a part of this text", region("Answer"));
   await chooseModel("talk");
   await page.getByLabel("Message").fill(MARKUP);
   await click("Send");
@@ -250,7 +278,7 @@ test("a sign-in ends when its operator is revoked", async () => {
   await sees("Sign in to add machines");
 });
 
-test("an operator attaches an engine, pastes the lines for curl, and pauses a machine", async () => {
+test("an operator attaches an engine, and pastes the lines for curl with a new key", async () => {
   await openAsOperator();
   await sees(/ready.*talk/, region("node-2"));
   await sees(`${operatorProxy.url}v1`, region("Use the models"));
@@ -268,22 +296,117 @@ test("an operator attaches an engine, pastes the lines for curl, and pauses a ma
   const lines = page.getByLabel("lines", { exact: true });
   await sees(/Bearer rzk1.*talk/s, lines);
   assert.match(JSON.parse(await run("sh", "-c", await lines.innerText())).choices[0].message.content, /^0 1 2/);
+  await page.getByLabel("Name of a new key").fill("my-app");
+  await click("Make a key");
+  await sees(/A key named “my-app” exists.*Save the key my-app/, region("Use the models"));
+});
 
-  await click("Pause", region("node-3"));
-  await sees("paused", region("node-3"));
-  await click("Resume", region("node-3"));
-  await region("node-3").getByRole("button", { name: "Pause" }).waitFor();
-  page.once("dialog", (question) => question.accept());
+test("a pause says which models it takes off the mesh, and all views then agree", async () => {
+  await operate("model", "fallback", "talk", "tiny:1b");
+  await openAsOperator();
+  await click("Pause", region("node-2"));
+  await sees("No node will serve talk. Its requests will fall back to tiny-1b.", dialog);
+  await click("Pause", dialog);
+  await sees(/talk.*paused.*No other machine serves.*talk/, region("node-2"));
+  await follow("Models");
+  await sees(/talk\s*paused.*tiny-1b/, page.getByRole("row"));
+  await follow("Why");
+  await chooseModel("talk");
+  await sees(/would fall back to tiny-1b, on node-3.*node-2.*excluded\s*paused/, region("Routing decision"));
+  await follow("Try it");
+  await chooseModel("talk");
+  await say("Who answers?");
+  await sees(/Answered by tiny-1b.*as the fallback for talk/, page.getByRole("log"));
+  await click("Delete");
+  await follow("Machines");
+  await click("Resume", region("node-2"));
+  await region("node-2").getByRole("button", { name: "Pause" }).waitFor();
+  await operate("policy", "rm", "Model/talk");
+});
+
+test("the chats of a model stay readable after its engine is detached", async () => {
+  await openAsOperator();
+  await follow("tiny:1b");
+  await say("Remember me");
+  await sees(/node-3/, region("Path"));
+  await follow("Machines");
   await click("Detach", region("node-3"));
+  await sees("No node will serve tiny:1b. Its requests will fail.", dialog);
+  await click("Detach", dialog);
   await region("node-3").locator(".engine").waitFor({ state: "detached" });
+  await follow("Try it");
+  await chooseModel({ label: "tiny-1b (not served)" });
+  await sees("Remember me", page.getByRole("log"));
+  await click("Delete");
+});
+
+test("the lines for curl and Python work for each task", async () => {
+  copyFileSync("deploy/models/seven.png", `${scratch}/photo.jpg`);
+  await open(nodeUrl, "#/machines");
+  const lines = page.getByLabel("lines", { exact: true });
+  const expected = { digits: /7/, sentiment: /POSITIVE|NEGATIVE/, slow: /FP32/ };
+  for (const [model, answer] of Object.entries(expected)) {
+    await chooseModel(model);
+    for (const [client, program] of Object.entries({ curl: "sh", Python: "python3" })) {
+      await choose("Client", client);
+      await sees(new RegExp(`^${client === "curl" ? "curl" : "import"}.*models/${model}/infer`, "s"), lines);
+      const { stdout } = await promisify(execFile)(program, ["-c", await lines.innerText()], { cwd: scratch });
+      assert.match(stdout, /outputs/);
+      assert.match(stdout, answer);
+    }
+  }
+});
+
+test("an engine's embedder gets a form and lines of its own", async () => {
+  responses["v1/models"] = { data: [{ id: "talk", capabilities: ["embedding"] }] };
+  await open(proxy.url, "#/try?model=talk");
+  await page.getByLabel("one sentence per line").fill("a cat\na dog");
+  await click("Send");
+  await sees(/4 dimensions.*similarity to the first/, region("Answer"));
+  await follow("Machines");
+  await chooseModel("talk");
+  const lines = page.getByLabel("lines", { exact: true });
+  await sees("v1/embeddings", lines);
+  assert.equal(JSON.parse(await run("sh", "-c", await lines.innerText())).data[0].embedding.length, 4);
+});
+
+test("a chat marks cuts, and loses nothing to a reload or a second tab", async (context) => {
+  await open(proxy.url, "#/try?model=talk");
+  const log = page.getByRole("log");
+  await answerWith([{ delta: { content: "Once" }, finish_reason: "length" }], { "rhizome-truncated": "0" });
+  await say("A story");
+  await sees(/Once.*limit of its length.*read only a part/, log);
+  await leaveUnanswered(page);
+  await say("Go on");
+  await click("Stop");
+  await sees(/Go on.*was stopped/, log);
+
+  await leaveUnanswered(page);
+  await say("Are you there?");
+  await page.getByLabel("Message").fill("half a thought");
+  await page.reload();
+  await sees(/Are you there\?.*broke off/, log);
+  assert.equal(await page.getByLabel("Message").inputValue(), "half a thought");
+
+  const other = await profile.newPage();
+  context.after(() => other.close());
+  await other.goto(page.url());
+  await leaveUnanswered(page);
+  await say("From the first tab");
+  await sees("From the first tab", other.getByRole("log"));
+  await say("From the second tab", other);
+  await other.getByRole("region", { name: "Path" }).waitFor();
+  await click("Stop");
+  await sees(/From the first tab.*was stopped/, log);
+  const chats = await page.evaluate(() => JSON.stringify(localStorage));
+  assert.match(chats, /From the second tab/);
+  assert.equal(await page.getByRole("option", { name: "A story" }).count(), 2);
+  await page.evaluate(() => localStorage.clear());
 });
 
 test("an answer is Markdown with its reasoning, and can neither inject markup nor load an image", async () => {
   const content = `**bold** ${MARKUP}\n\n- [bad](javascript:alert(1))\n- ![seen](http://other.test/a)\n\n\`\`\`\n<b>\n\`\`\``;
-  const events = [{ reasoning: "First think." }, { content }].map(
-    (delta) => `data: ${JSON.stringify({ choices: [{ delta }] })}\n\n`,
-  );
-  await page.route("**/v1/chat/completions", (route) => route.fulfill({ body: events.join("") }), { times: 1 });
+  await answerWith([{ delta: { reasoning: "First think." } }, { delta: { content }, finish_reason: "stop" }]);
   await open(proxy.url, `#/sign-in?key=${clientKey}`);
   await chooseModel("talk");
   assert.ok(!page.url().includes(clientKey));
@@ -309,7 +432,7 @@ test("a model's name stays one word in the lines for clients", async () => {
   const { CLIENTS } = await import("../../../../../node/daemon/src/main/resources/console/machines/client-lines.js");
   const model = `a b'; echo "$HOME" \`id\`\\`;
   const wordsOf = async (name) => {
-    const lines = CLIENTS[name]({ root: "http://127.0.0.1:1", model, key: "", tls: false });
+    const lines = CLIENTS[name]({ root: "http://127.0.0.1:1", model, task: "chat", key: "", tls: false });
     return (await run("sh", "-c", `${name}() { printf '%s\\n' "$@"; }\n${lines}`)).split("\n");
   };
   assert.equal(JSON.parse((await wordsOf("curl")).at(-1)).model, model);
@@ -333,15 +456,19 @@ test("a problem of drift leads to the features that moved", async () => {
   const features = [{ name: MARKUP, score: 2.5, measure: "mean", reference: 0.25, recent: 0.75 }];
   const subject = { model: "digits", version: 1, output: false };
   const status = { subject, site: "lab", score: 2.5, state: "drifting", reference_requests: 400, updated_millis: 0 };
-  const problem = { kind: "drift", subject: "digits/input", severity: "warning", summary: "drifted", remedy: "look" };
+  const summary = "drifted at 2026-12-26T16:43:39Z";
+  const problem = { kind: "drift", subject: "digits/input", severity: "warning", summary, remedy: "look" };
   responses["admin/v1/drift"] = { statuses: [{ ...status, features }], missing: [] };
   responses["admin/v1/problems"] = { problems: [problem], missing: [] };
   await open();
+  await sees("drifted at Dec 26, 2026, 16:43:39", region("Problems"));
   await follow("digits/input");
   await sees(/<img.*2.5.*mean.*0.25.*0.75.*drift reset digits --site lab/, region("The inputs of digits v1 at lab"));
 });
 
-test("an operator loads and unloads a model on another node", async () => {
+test("an operator loads and unloads a model on another node, and is told which copies go with it", async (context) => {
+  await apply({ kind: "Placement", name: "guard", spec: { model: "sentiment", mode: "protect" } });
+  context.after(() => operate("policy", "rm", "Placement/guard"));
   await openAsOperator();
   await follow("Models");
   await follow("talk");
@@ -350,9 +477,30 @@ test("an operator loads and unloads a model on another node", async () => {
   await page.getByLabel("Search models").fill("senti");
   await page.getByRole("link", { name: "talk" }).waitFor({ state: "detached" });
   await follow("sentiment");
-  page.once("dialog", (lastReplicaWarning) => lastReplicaWarning.accept());
-  await click("Unload", region("sentiment"));
+  await sees(/standby|idle/, region("sentiment"));
+  await click("Unload", page.getByRole("row", { name: "node-2" }));
+  await sees(/last pinned copy.*No node will serve sentiment version 1/, dialog);
+  const keep = dialog.getByRole("button", { name: "Unload here, and keep it on" });
+  const keeper = (await keep.innerText()).split(" ").at(-1);
+  await keep.click();
   await sees("node-2 has unloaded sentiment v1");
+  await sees(/ready/, page.getByRole("row", { name: keeper }));
+  await sees(/stored/, page.getByRole("row", { name: "node-2" }));
+
+  // The command line gets the same answer.
+  const command = [
+    "model",
+    "unload",
+    "sentiment",
+    "--on",
+    keeper,
+    "--node",
+    nodeAddress,
+    "--operator-key",
+    operatorKey,
+  ];
+  const { stderr } = await promisify(execFile)(launcher, command);
+  assert.match(stderr, /No node will serve sentiment version 1/);
   await region("sentiment").getByLabel("Load on").selectOption({ label: "node-3" });
   await click("Load", region("sentiment"));
   await sees("node-3 has loaded sentiment v1");
@@ -365,6 +513,10 @@ test("an operator creates, edits, restores and deletes a rule, which Why names",
   await click("New");
   await review(route("edge").replace("tiers", "tires"));
   await sees("tires", page.getByRole("alert"));
+  await page.keyboard.press("Escape");
+  await page.reload();
+  await click("New");
+  assert.match(await page.getByLabel("YAML documents").inputValue(), /tires/);
   await review(route("edge"));
   await signAndApply();
   await follow("Why");
@@ -392,6 +544,7 @@ test("the map draws each link of the way to a node", async () => {
   second.way = [first.node_id];
   far.way = [first.node_id, second.node_id];
   lost.out_of_reach = true;
+  responses["admin/v1/mesh"].nodes[4].health = "out of reach";
   await open();
   await follow("Mesh");
   await sees("out of reach", page.locator(".map"));
@@ -403,13 +556,13 @@ test("the map draws each link of the way to a node", async () => {
 
 test("the morning after, the first pages tell which site was away, when, and which requests failed", async () => {
   Object.assign(responses, JSON.parse(OUTAGE));
-  responses["admin/v1/mesh"].totals = totalsOf(responses["admin/v1/mesh"].nodes);
   await open();
   await sees(/no node of site warehouse is in reach.*check the site's link/, region("Problems"));
   await follow("Overview");
   await sees(/site warehouse.*16:43.*still away/, region("Outages"));
   await sees(/stock.*factory.*16:42 – 16:44.*153 unavailable/, region("Failed requests").getByRole("row"));
   await sees("the site is away", region("Failures").locator("svg:has(.gap)"));
+  await sees("1,488 served, 690 failures", region("Requests by model"));
   await page.getByRole("combobox", { name: "Lines by" }).selectOption("model");
   await sees(/digits.*inspector.*stock/, region("Requests"));
   await follow("Mesh");
@@ -418,13 +571,8 @@ test("the morning after, the first pages tell which site was away, when, and whi
   await follow("Models");
   await sees(/stock\s*down/, page.getByRole("row"));
 
-  const { events } = responses["admin/v1/events"];
-  const away = events.find(({ kind }) => kind === "site-away");
-  const time_millis = away.time_millis + 3_600_000;
-  events.push(
-    { ...away, kind: "site-returned", time_millis },
-    { ...away, kind: "node-returned", subject: "node-6", time_millis },
-  );
+  const [outage] = responses["admin/v1/events"].outages;
+  Object.assign(outage, { to_millis: outage.from_millis + 3_600_000, ongoing: false });
   await follow("Overview");
   await sees(/site warehouse.*16:43.*17:43.*60 min/, region("Outages"));
   assert.equal(await region("Outages").locator("tbody tr").count(), 1);
@@ -432,7 +580,6 @@ test("the morning after, the first pages tell which site was away, when, and whi
 
 test("the Overview sums the use of keys and tenants, and offers it as CSV", async () => {
   Object.assign(responses, JSON.parse(OUTAGE));
-  responses["admin/v1/mesh"].totals = totalsOf(responses["admin/v1/mesh"].nodes);
   const { total } = responses["admin/v1/reports"];
   const use = (succeeded) => ({ ...total.models[0], succeeded, failed: { overloaded: 2 }, input_tokens: 500 });
   total.keys = [
@@ -472,22 +619,27 @@ test("an operator starts and reverts a rollout, and finds it among the events", 
   await sees("No move is planned", region("Placement"));
   await follow("sentiment");
   await click("Start a rollout");
+  await choose("To", "2");
+  await click("Review");
   await signAndApply();
   await follow("Rollouts");
   await sees("v1 → v2 running", region("Rollout of sentiment"));
+  await click("Complete");
+  await sees("no node has version 2", region("Rollout of sentiment").getByRole("alert"));
   await click("Revert");
   await signAndApply();
   await sees("v1 → v2 reverted", region("Rollout of sentiment"));
+  await page.getByRole("button", { name: /revert/i }).waitFor({ state: "detached" });
   await follow("Events");
   await page.getByLabel("Search events").fill("node-started");
+  await page.reload();
+  assert.equal(await page.getByLabel("Search events").inputValue(), "node-started");
   await sees("node-1", page.getByRole("table", { name: "Events" }));
 });
 
 test("an operator stops and resumes an upgrade", async () => {
   const spec = { release: "9.9.9", releases: [{ platform: "other", manifest: "ab".repeat(32) }] };
-  const file = `${scratch}/upgrade.yaml`;
-  writeFileSync(file, JSON.stringify({ kind: "Upgrade", name: "mesh", spec }));
-  await operate("apply", "-f", file);
+  await apply({ kind: "Upgrade", name: "mesh", spec });
   await openAsOperator();
   await follow("Upgrade");
   await sees("no package for its platform", region("Upgrade"));
@@ -501,6 +653,18 @@ test("an operator stops and resumes an upgrade", async () => {
   await operate("policy", "rm", "UpgradeStep/mesh");
 });
 
+test("an operator finishes the upgrade from release 0.6", async () => {
+  responses["admin/v1/upgrade"] = { phase: "NONE", finish: "BLOCKED", finish_obstacle: "node-3 is away" };
+  await openAsOperator();
+  await follow("Upgrade");
+  await sees("cannot be finished yet: node-3 is away", region("Finish"));
+  responses["admin/v1/upgrade"].finish = "DUE";
+  await click("Finish the upgrade");
+  await sees("cannot be undone", dialog);
+  await signAndApply();
+  assert.match(await operate("policy", "audit"), /release6a{44}|release-0\.6/);
+});
+
 test("an operator creates a key that works, and revokes it", async () => {
   await openAsOperator();
   await follow("Keys");
@@ -508,8 +672,10 @@ test("an operator creates a key that works, and revokes it", async () => {
   await region("API keys").locator("[name=role]").selectOption("viewer");
   await page.getByLabel("Days until it expires").fill("30");
   await click("Create");
+  await sees(/expires: \w+ \d+, \d{4}/, dialog);
   await signAndApply();
-  const key = await page.getByRole("status").locator("code").innerText();
+  const key = await page.getByLabel("key night-shift", { exact: true }).innerText();
+  await useKey("viewer", key);
   const status = async () =>
     (await fetch(`${nodeUrl}admin/v1/policy`, { headers: { Authorization: `Bearer ${key}` } })).status;
   const row = page.getByRole("row", { name: "night-shift" });
@@ -519,19 +685,42 @@ test("an operator creates a key that works, and revokes it", async () => {
   await signAndApply();
   await row.waitFor({ state: "detached" });
   assert.equal(await status(), 401);
+  await sees("The viewer's key no longer works", region("Sign-in"));
 });
 
-test("an operator silences an alert", async () => {
+test("a firing alert is a problem on every screen, and a silence covers only that alert", async () => {
+  // The first test has sent the slow requests.
+  const spec = { latency: { above: "10ms" }, model: "slow", window: "1h", minRequests: 1, for: "0s" };
+  await apply(
+    { kind: "Alert", name: "late", spec: { ...spec, severity: "warning" } },
+    { kind: "Alert", name: "very-late", spec: { ...spec, severity: "critical" } },
+  );
+  await openAsOperator();
+  await follow("Sites");
+  await sees(/critical\s*slow/, region("Problems"));
+  await page.goto(`${baseUrl}#/overview?problem=drift`);
+  await sees("No problems of this kind", region("Problems"));
+  await sees("slow", page.getByLabel("Worst problem"));
+  await follow("Alerts");
+  const rows = page.getByRole("table", { name: "Alerts" }).locator("tbody tr");
+  await sees("warning", rows.nth(1));
+  await click("Silence for 4 h", rows.nth(1));
+  await signAndApply();
+  await sees(/warning.*silenced/, rows.nth(1));
+  await sees(/critical.*no receiver/, rows.first());
+  await click("End", page.getByRole("table", { name: "Silences" }));
+  await signAndApply();
+  await sees("No alert is silenced");
+  await operate("policy", "rm", "Alert/late");
+  await operate("policy", "rm", "Alert/very-late");
+});
+
+test("an alert names its receivers", async () => {
   const problem = { kind: "node-absent", subject: "node-3", site: "field", severity: "warning", summary: MARKUP };
   const alert = { rule: "problems", problem, since_millis: 0, firing: true, receivers: ["eu"], delivered_to: ["eu"] };
   responses["admin/v1/alerts"] = { alerts: [alert], silences: [], receivers: ["eu"], missing: [] };
-  await openAsOperator();
-  await follow("Alerts");
+  await open(proxy.url, "#/alerts");
   await sees(/<img.*sent to eu/, page.getByRole("row"));
-  await click("Silence for 4 h");
-  await signAndApply();
-  delete responses["admin/v1/alerts"];
-  await sees("problems · node-3 · field", page.getByRole("table", { name: "Silences" }));
 });
 
 /** Lets the proxy answer for a pipeline `door`, whose latest frame has this result. */
@@ -584,7 +773,50 @@ test("shows the zones of a pipeline, and plans a line that the operator draws", 
   const tenths = lines.gate.flat().map((fraction) => Math.round(10 * fraction));
   assert.deepEqual(zones, objects.zones);
   assert.deepEqual(tenths, [5, 3, 5, 8]);
-  await page.getByRole("dialog").waitFor();
+  await dialog.waitFor();
+});
+
+test("removing the only zone gives the sinks their results back", async () => {
+  const objects = JSON.parse('{"zones": {"porch": [[0, 0], [0.2, 0], [0, 0.2]]}}');
+  const sink = { webhook: "http://127.0.0.1:1/" };
+  const plain = { source: { file: "clip.mkv" }, steps: [{ model: "digits" }], sinks: [{ ...sink, changes: true }] };
+  const stored = (spec) => ({ kind: "Pipeline", name: "door", body: JSON.stringify(spec) });
+  const zoned = stored({ ...plain, objects, sinks: [sink] });
+  showDoor({ objects });
+  await openAsOperator();
+  responses["admin/v1/policy"] = { resources: [zoned] };
+  responses["admin/v1/policy/history"] = { records: [{ changes: [zoned] }, { changes: [stored(plain)] }] };
+  await follow("Pipelines");
+  await follow("door");
+  const [request] = await Promise.all([page.waitForRequest(/policy\/plan/), click("Remove porch")]);
+  assert.deepEqual(JSON.parse(request.postDataJSON().yaml).spec, plain);
+  await sees("will get results in place of events", dialog);
+
+  // A node refuses such a change while results wait for a sink.
+  responses["admin/v1/policy/proposals"] = { error: "3 results wait. Wait, or set `force`, as --force does" };
+  await click("Sign and apply");
+  const [forced] = await Promise.all([page.waitForRequest(/proposals/), click("Apply without delivering them")]);
+  assert.equal(forced.postDataJSON().force, true);
+});
+
+test("lists the earlier findings of a pipeline, and reads the frame of one", async () => {
+  showDoor({ findings: [] });
+  const findings = [{ label: "cat", score: 0.5 }];
+  responses["admin/v1/pipelines/door/frame"].kept = { 7: { positionMillis: 1500, findings } };
+  await open(proxy.url, "#/pipelines?name=door");
+  await sees(/Nothing was found in the latest frame.*at 1.5 s\s*cat/, region("door"));
+  await Promise.all([page.waitForRequest(/frame\?number=7$/), click("Show the frame")]);
+  await click("Back to the latest frame");
+});
+
+test("a job whose items failed says so, and why", async () => {
+  const body = JSON.stringify({ inputs: [{ name: "wrong", datatype: "FP32", shape: [1], data: [1] }] });
+  const response = await fetch(`${nodeUrl}v1/jobs?model=digits&id=faulty`, { method: "POST", body });
+  assert.ok(response.ok, await response.text());
+  await open(proxy.url, "#/jobs");
+  await sees(/faulty.*failed/, page.getByRole("row"));
+  await click("Results");
+  await sees(/wrong|image/, page.getByRole("table", { name: "Failed items" }));
 });
 
 test("names, labels and errors stay text", async () => {
@@ -762,9 +994,18 @@ test("once clients need keys, a sign-in still chats, and others are asked once f
   await page.getByLabel("Message").fill("Hello");
   await click("Send");
   await sees("Hello0 1 2", page.getByRole("log"));
+  const other = await profile.newPage();
+  await other.goto(page.url());
+  await leaveUnanswered(other);
+  await say("Still there?", other);
+  await sees("Still there?", page.getByRole("log"));
   await follow("Keys");
   await click("Sign out");
   await sees("Sign in", page.getByRole("banner"));
+  await sees("Sign in", other.getByRole("banner"));
+  await other.goto("about:blank");
+  await other.close();
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify(localStorage)), /Still there|Hello/);
   await open(operatorProxy.url);
   await sees("rhizome console", region("Sign-in"));
   assert.equal(await page.getByRole("alert").count(), 0);

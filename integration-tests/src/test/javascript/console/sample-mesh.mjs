@@ -52,6 +52,7 @@ function sampleNode(index, size) {
     version: 1,
     manifest_id: "",
     state: "READY",
+    shown_state: "ready",
   }));
   return {
     name,
@@ -69,6 +70,8 @@ function sampleNode(index, size) {
     height_micros: 200,
     report_age_millis: 400,
     report_error: "",
+    health: index === 7 ? "suspect" : "healthy",
+    warnings: [],
     report: {
       status: {
         version: "0.3.0",
@@ -129,11 +132,36 @@ export function totalsOf(nodes) {
   const sites = [...new Set(nodes.map(({ site }) => site))].map((site) => {
     const own = nodes.filter((node) => node.site === site);
     const alive = own.filter(({ info }) => info.status === "ALIVE").length;
-    const details = { present: alive, last_seen_millis: 0, releases: [], models: [], model_versions: 0, month_bytes: -1 };
+    const details = {
+      present: alive,
+      last_seen_millis: 0,
+      releases: [],
+      models: [],
+      model_versions: 0,
+      month_bytes: -1,
+    };
     return { site, nodes: own.length, alive, details };
   });
   const models = [...new Set(nodes.flatMap(({ info }) => info.models.map(({ name }) => name)))];
-  return { matching: nodes.length, sites, models };
+  const isReady = (model) =>
+    nodes.some(({ info }) => info.models.some(({ name, shown_state }) => name === model && shown_state === "ready"));
+  const summaryOf = (name) => ({ name, state: isReady(name) ? "ready" : "down", current_version: 1, fallbacks: [] });
+  return { matching: nodes.length, sites, models, model_summaries: models.map(summaryOf) };
+}
+
+/** Adds the fields that nodes have gained since the recording. */
+export function completeRecording(responses) {
+  const mesh = responses["admin/v1/mesh"];
+  for (const node of mesh.nodes) {
+    const isAlive = node.info.status === "ALIVE";
+    Object.assign(node, { health: isAlive ? "healthy" : "dead", warnings: [] });
+    node.info.models.forEach((model) => (model.shown_state = isAlive ? "ready" : "away"));
+  }
+  mesh.totals = totalsOf(mesh.nodes);
+  const history = responses["admin/v1/events"];
+  const { subject, site, time_millis } = history.events.find(({ kind }) => kind === "site-away");
+  history.outages = [{ level: "site", subject, site, from_millis: time_millis, to_millis: 0, ongoing: true }];
+  return responses;
 }
 
 /** Returns the responses by path, for `startProxy`. */
@@ -170,5 +198,5 @@ export function sampleFleet(size) {
     return { site: `ship-${i}`, nodes: 2, alive, details };
   });
   const nodes = Array.from({ length: 50 }, (_, index) => sampleNode(index, 50));
-  return { nodes, sites: [], totals: { matching: 2 * size, sites, models: ["detector"] } };
+  return { nodes, sites: [], totals: { ...totalsOf(nodes), matching: 2 * size, sites } };
 }

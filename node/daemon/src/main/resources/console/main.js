@@ -13,7 +13,7 @@ import { useMesh } from "./mesh/paging.js";
 import { parseMesh } from "./mesh/snapshot.js";
 import { MeshView } from "./mesh/view.js";
 import { ModelsView } from "./models/view.js";
-import { ProblemBanner } from "./overview/problems.js";
+import { ProblemBanner, readProblems } from "./overview/problems.js";
 import { OverviewView } from "./overview/view.js";
 import { PipelinesView } from "./pipelines/view.js";
 import { PolicyView } from "./policy/view.js";
@@ -32,8 +32,6 @@ import { WhyView } from "./why/view.js";
 
 /** Listing jobs may ask other nodes, and the set of views rarely changes. */
 const USE_POLL_MILLIS = 60_000;
-
-const MAX_PROBLEMS = 2000;
 
 /** A view with `needs` is in the bar only if the mesh has one of those things. */
 const VIEWS = [
@@ -84,6 +82,7 @@ function usePlacedViews(mesh, problems) {
   const uses = new Set(usePoll(readUses, null, USE_POLL_MILLIS).data).add("nodes");
   if (mesh && hasSeveralSites(mesh)) uses.add("sites");
   if (problems?.problems.some(({ kind }) => kind === "drift")) uses.add("drift");
+  if (problems?.problems.some(({ kind }) => kind.startsWith("upgrade-"))) uses.add("Upgrade");
   const placeOf = (needs) => (!needs ? "main" : needs.some((need) => uses.has(need)) ? "used" : "unused");
   return VIEWS.map((view) => ({ ...view, place: placeOf(view.needs) }));
 }
@@ -114,8 +113,12 @@ function Console() {
   const { operator, viewer, client } = useKeys();
   const [ended, setEnded] = useState();
   const mesh = useMesh((query) => readMesh(query, setEnded), view, parameters);
-  const listing = { summary: true, kind: parameters.problem, limit: MAX_PROBLEMS };
-  const problems = usePoll(() => read("admin/v1/problems", { query: listing }), listing, MEDIUM_POLL_MILLIS);
+  const problems = usePoll(readProblems, null, MEDIUM_POLL_MILLIS);
+  // The problems must not lag behind a node that the same page shows as dead.
+  const unwell = mesh.data?.nodes.filter(({ up }) => !up).length ?? 0;
+  useEffect(() => {
+    if (problems.data) problems.refresh();
+  }, [unwell]);
   const views = usePlacedViews(mesh.data, problems.data);
   // A phone with a client's key may only chat.
   const current = viewNamed(view || (client && mesh.error?.needsKey ? "try" : ""), mesh.data);
@@ -143,7 +146,7 @@ function Console() {
       <${ReadOnlyNotice} />
       <${Notices} texts=${ended && !operator ? [ended] : []} />
       ${
-        !LISTING_PROBLEMS.includes(current.View) &&
+        (parameters.problem || !LISTING_PROBLEMS.includes(current.View)) &&
         html`
           <${ProblemBanner} poll=${problems} />
         `

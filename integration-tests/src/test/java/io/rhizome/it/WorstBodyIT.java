@@ -605,6 +605,7 @@ final class WorstBodyIT {
             rows(
                 admin, Needs.VIEWER, SMALL, "", "Status", "ListNodes", "GetOverview", "ListModels"),
             rows(admin, Needs.VIEWER, SMALL, "model: 'echo'", "Explain"),
+            rows(admin, Needs.VIEWER, SMALL, "action: 'pause'", "PreviewAction"),
             rows(admin, Needs.VIEWER, SMALL, spare, "ShowModel"),
             rows(admin, Needs.OPERATOR, MANIFEST, "", "PushModel"),
             rows(admin, Needs.OPERATOR, SMALL, "", "PauseNode", "CollectGarbage"),

@@ -4,6 +4,7 @@ import { read } from "../api/client.js";
 import { OperatorHint } from "../keys/view.js";
 import { Severity } from "../overview/problems.js";
 import { PlanButton } from "../policy/plan-button.js";
+import { planReplacement } from "../policy/replacement.js";
 import { shortTime } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
@@ -14,13 +15,18 @@ import { Notices, WithCode } from "../ui/widgets.js";
 
 const SILENCE_HOURS = 4;
 
-function planSilence({ rule, problem: { subject, site } }) {
+/** The alert's full name has its kind and severity, so a worse alert of the same subject is still sent. */
+function planSilence({ full_name, problem: { subject, site } }) {
   const now = Date.now();
   const until = new Date(now + SILENCE_HOURS * 3_600_000).toISOString();
-  const spec = { alert: rule, subject: subject || undefined, site: site || undefined, until };
+  const spec = { alert: full_name, subject: subject || undefined, site: site || undefined, until };
   return read("admin/v1/policy/plan", {
     json: { yaml: JSON.stringify({ kind: "Silence", name: `silence-${now}`, spec }) },
   });
+}
+
+async function planEnd({ name }) {
+  return planReplacement(await read("admin/v1/policy"), { kind: "Silence", name, body: null, yaml: null });
 }
 
 function Delivery({ firing, silenced_by, receivers, delivered_to }) {
@@ -95,6 +101,12 @@ const SILENCE_COLUMNS = [
     title: "Reason",
     cell: ({ reason }) => html`
       <p>${reason || "–"}</p>
+    `,
+  },
+  {
+    title: "",
+    cell: (silence) => html`
+      <${PlanButton} text="End" makePlan=${() => planEnd(silence)} />
     `,
   },
 ];

@@ -41,8 +41,12 @@ export async function signPlan(id, { mesh, basis, changes }, operator = currentK
   return { ...proposal, operator: operator.id, signature: await operator.sign(proposalBytes(proposal)) };
 }
 
-/** Commits a plan and returns the new policy version. A retry with the same id commits at most once. */
+/**
+ * Commits a plan and returns the new policy version. A retry with the same id commits at most once. The plan's
+ * `overrides` are the fields `force` and `replace_vectors`.
+ */
 export async function propose(id, plan, operator = currentKeys().operator) {
   const signal = AbortSignal.timeout(COMMAND_TIMEOUT_MILLIS);
-  return (await fetchJson("admin/v1/policy/proposals", { json: await signPlan(id, plan, operator), signal })).version;
+  const json = { ...(await signPlan(id, plan, operator)), ...plan.overrides };
+  return (await fetchJson("admin/v1/policy/proposals", { json, signal })).version;
 }

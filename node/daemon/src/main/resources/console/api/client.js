@@ -9,6 +9,8 @@ const TIMEOUT_MILLIS = 10_000;
 /** The node waits 50 s for history that crosses a thin link, and then answers with what it has. */
 const PATIENT_MILLIS = 60_000;
 
+export const NO_ANSWER = "The node does not answer. Check the connection, or open another node's console.";
+
 class ApiError extends Error {
   /** `status` is the HTTP status, or 0 if there was no response. */
   constructor(status, message) {
@@ -30,7 +32,7 @@ export async function send(
     body,
     signal,
   }).catch(() => {
-    throw new ApiError(0, "The node does not answer. Check the connection, or open another node's console.");
+    throw new ApiError(0, NO_ANSWER);
   });
   if (response.ok) return response;
   if (response.status === 401 && Object.keys(headers ?? {}).length === 0) {

@@ -16,7 +16,17 @@ const numberField = (field, value) => (value ? [field << 3, ...varint(value)] : 
 const textField = (field, text) => (text ? [(field << 3) | 2, ...varint(utf8(text).length), ...utf8(text)] : []);
 
 /** The numbers of the fields in the requests of nodes' commands, in ascending order within each request. */
-const FIELDS = { name: 1, version: 2, device: 3, paused: 1, free_memory: 2, url: 1, key: 4, pull: 10 };
+const FIELDS = {
+  name: 1,
+  version: 2,
+  device: 3,
+  replace_vectors: 4,
+  paused: 1,
+  free_memory: 2,
+  url: 1,
+  key: 4,
+  pull: 10,
+};
 
 /** Returns the bytes of an operator proof. `request` is the message of a command; a read has none. */
 export async function proofBytes({ method, node_id, nonce, request }) {

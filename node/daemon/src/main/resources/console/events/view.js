@@ -5,8 +5,9 @@ import { readEvents } from "../history/queries.js";
 import { ScopeControls, scopeOf } from "../history/scope.js";
 import { dateTime, includesText } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
-import { html, useState } from "../ui/preact.js";
+import { html, useEffect, useState } from "../ui/preact.js";
 import { SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
+import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Field, Notices, Search, WithCode } from "../ui/widgets.js";
 
@@ -43,6 +44,11 @@ export function EventTable({ events }) {
 
 export function EventsView({ mesh, parameters }) {
   const [search, setSearch] = useState(parameters.search ?? "");
+  useEffect(() => setSearch(new URLSearchParams(location.hash.split("?")[1]).get("search") ?? ""), [parameters.search]);
+  function find(text) {
+    setSearch(text);
+    location.replace(link("events", { ...parameters, search: text }));
+  }
   const poll = usePoll(() => readEvents(scopeOf(parameters)), scopeOf(parameters), SLOW_POLL_MILLIS);
   const show = ({ events, truncated, missing }) => html`
     <${Notices} texts=${missing.map((gap) => `Missing: ${describeGap(gap)}`)} />
@@ -62,7 +68,7 @@ export function EventsView({ mesh, parameters }) {
     <${Heading} title="Events" summary="The mesh keeps them for a week." poll=${poll} />
     <${ScopeControls} view="events" parameters=${parameters} mesh=${mesh.data}>
       <${Field} label="Search">
-        <${Search} label="Search events" placeholder="Kind, name or text" value=${search} onSearch=${setSearch} />
+        <${Search} label="Search events" placeholder="Kind, name or text" value=${search} onSearch=${find} />
       <//>
     <//>
     <${Polled} poll=${poll} show=${show} />

@@ -34,9 +34,10 @@ export function Graphs({ answer, by, outages }) {
   const gaps = answer.missing.slice(-MAX_GAPS);
   const bands = [
     ...gaps.map((gap) => ({ from: gap.from_millis, to: gap.to_millis, kind: "gap", text: describeGap(gap) })),
-    ...outages.map(({ from = 0, to = Infinity, subject }) => ({
-      from,
-      to,
+    // An outage with an unknown start or end is a line at the other.
+    ...outages.map(({ from_millis, to_millis, ongoing, subject }) => ({
+      from: from_millis || to_millis,
+      to: ongoing ? Infinity : to_millis || from_millis,
       kind: "outage",
       text: `${subject} was away`,
     })),

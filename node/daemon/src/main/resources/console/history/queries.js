@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the reports and events of a scope.
 import { readPatiently } from "../api/client.js";
-import { findOutages } from "./outages.js";
 import { scopeQuery } from "./scope.js";
 import { MINUTE_MILLIS } from "./series.js";
 
 const MAX_STEPS = 150;
 const MAX_EVENTS = 2000;
 
-export const readEvents = (scope, kind) =>
-  readPatiently("admin/v1/events", { ...scopeQuery(scope), kind, limit: MAX_EVENTS });
+export const readEvents = (scope, with_outages = false) =>
+  readPatiently("admin/v1/events", { ...scopeQuery(scope), with_outages, limit: MAX_EVENTS });
 
 function readSteps(query) {
   const minutes = ((query.to_millis || Date.now()) - query.from_millis) / MINUTE_MILLIS;
@@ -26,8 +25,6 @@ async function readReports(scope) {
 }
 
 export async function readHistory(scope) {
-  const [answer, all] = await Promise.all([readReports(scope), readEvents(scope)]);
-  // Other kinds of events must not push outages beyond the limit.
-  const lists = all.truncated ? await Promise.all([readEvents(scope, "site"), readEvents(scope, "node")]) : [all];
-  return { answer, events: all.events, outages: findOutages(lists.flatMap(({ events }) => events)) };
+  const [answer, { events, outages }] = await Promise.all([readReports(scope), readEvents(scope, true)]);
+  return { answer, events, outages };
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists the requests, tokens, failures and latency of a span by key or by tenant.
 import { readPatiently } from "../api/client.js";
-import { latency, sum } from "../ui/format.js";
+import { latency, sum, whole } from "../ui/format.js";
 import { html, useState } from "../ui/preact.js";
 import { usePoll } from "../ui/requests.js";
 import { Table } from "../ui/table.js";
@@ -18,7 +18,6 @@ const GROUPS = {
 };
 const TITLES = { tenant: "Tenant", key: "Key", key_id: "Id", model: "Model" };
 
-const whole = (amount) => amount.toLocaleString("en");
 const time = (micros) => latency(micros ?? -1);
 
 const FIGURES = [

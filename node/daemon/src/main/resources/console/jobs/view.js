@@ -8,8 +8,17 @@ import { usePoll } from "../ui/requests.js";
 import { Table } from "../ui/table.js";
 import { Meter } from "../ui/widgets.js";
 import { JobCosts, costOf } from "./costs.js";
+import { ResultsButton } from "./results.js";
 
 const TONES = { RUNNING: "info", DONE: "good", CANCELLED: "muted" };
+
+function State({ state, failed, items }) {
+  const outcome = failed === items ? ["bad", "failed"] : ["warn", "done with failures"];
+  const [tone, text] = state === "DONE" && failed > 0 ? outcome : [TONES[state], state.toLowerCase()];
+  return html`
+    <span class="status ${tone}">${text}</span>
+  `;
+}
 
 const column = (title, field, cell = (job) => job[field]) => ({ title, cell, sortBy: (job) => job[field] });
 
@@ -20,8 +29,8 @@ const COLUMNS = [
   column(
     "State",
     "state",
-    ({ state, waiting, late }) => html`
-      <span class="status ${TONES[state]}">${state.toLowerCase()}</span>
+    ({ waiting, late, ...job }) => html`
+      <${State} ...${job} />
       ${
         late &&
         html`
@@ -53,6 +62,14 @@ const COLUMNS = [
   column("Cost", "cost", costOf),
   column("Priority", "priority"),
   column("Submitted", "submitted_millis", (job) => dateTime(job.submitted_millis)),
+  {
+    title: "",
+    cell: (job) =>
+      job.done > 0 &&
+      html`
+        <${ResultsButton} job=${job} />
+      `,
+  },
 ];
 
 function showJobs({ jobs }) {

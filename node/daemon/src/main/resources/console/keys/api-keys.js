@@ -8,7 +8,7 @@ import { Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
 import { useAction, usePoll } from "../ui/requests.js";
 import { Table } from "../ui/table.js";
-import { Field, Form, Problem } from "../ui/widgets.js";
+import { Copyable, Field, Form, Problem } from "../ui/widgets.js";
 import { planNewKey, planRevocation } from "./key-plans.js";
 import { useKeys } from "./store.js";
 
@@ -74,9 +74,14 @@ function KeyList({ editable }) {
   `;
 }
 
+export const NewSecret = ({ name, text }) => html`
+  <p class="notice good" role="status">Save the key ${name}. It is not shown again.</p>
+  <${Copyable} label="key ${name}" text=${text} />
+`;
+
 function NewKey({ list }) {
   const [draft, setDraft] = useState();
-  const [created, setCreated] = useState();
+  const [created, setCreated] = useState([]);
   const planning = useAction(async (fields) => setDraft(await planNewKey(list, fields)));
   const select = (label, options) => html`
     <${Field} label=${label}>
@@ -99,19 +104,15 @@ function NewKey({ list }) {
       <button>Create</button>
     <//>
     <${Problem} error=${planning.error} />
-    ${
-      created &&
-      html`
-        <p class="notice good" role="status">
-          Save this key. It is not shown again.
-          <code>${created}</code>
-        </p>
-      `
-    }
+    ${created.map(NewSecret)}
     ${
       draft &&
       html`
-        <${ChangeDialog} draft=${draft} onApplied=${() => setCreated(draft.text)} onClose=${() => setDraft(null)} />
+        <${ChangeDialog}
+          draft=${draft}
+          onApplied=${() => setCreated([...created, draft])}
+          onClose=${() => setDraft(null)}
+        />
       `
     }
   `;

@@ -5,7 +5,7 @@ import { forgetChats } from "../try/saved-chats.js";
 import { dateTime } from "../ui/format.js";
 import { Heading } from "../ui/page.js";
 import { html, useEffect } from "../ui/preact.js";
-import { useAction } from "../ui/requests.js";
+import { MEDIUM_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Copyable, Field, Form, Problem } from "../ui/widgets.js";
 import { ApiKeys } from "./api-keys.js";
@@ -105,19 +105,29 @@ async function keepApiKey({ key }) {
 
 const USES = { viewer: "A viewer's key reads the mesh.", client: "A client's key sends the requests of “Try it”." };
 
+function KeyInUse({ role, text }) {
+  const { error } = usePoll(() => send("v2/models", { headers: bearer(text) }), text, MEDIUM_POLL_MILLIS);
+  const refused = error?.needsKey;
+  return html`
+    <p class="row">
+      <span class="status ${refused ? "bad" : "good"}">
+        ${refused ? `The ${role}'s key no longer works: ${error.message}` : USES[role]}
+      </span>
+      <button onClick=${() => setKey(role, null)}>Forget</button>
+    </p>
+  `;
+}
+
 function ApiKeyEntry() {
   const keys = useKeys();
   const enter = useAction(async (fields, form) => {
     await keepApiKey(fields);
     form.reset();
   });
-  const inUse = ([role, use]) =>
+  const inUse = (role) =>
     keys[role] &&
     html`
-      <p class="row">
-        <span class="status good">${use}</span>
-        <button onClick=${() => setKey(role, null)}>Forget</button>
-      </p>
+      <${KeyInUse} key=${role} role=${role} text=${keys[role]} />
     `;
   return html`
     <details class="stack">
@@ -137,6 +147,6 @@ function ApiKeyEntry() {
       <//>
     </details>
     <${Problem} error=${enter.error && { message: enter.error.message }} />
-    ${Object.entries(USES).map(inUse)}
+    ${Object.keys(USES).map(inUse)}
   `;
 }

@@ -4,13 +4,14 @@ import { command } from "../api/changes.js";
 import { read } from "../api/client.js";
 import { useKeys } from "../keys/store.js";
 import { Health, NodeLink } from "../mesh/node-details.js";
-import { isAttached } from "../models/catalogue.js";
+import { isAttached, toneOf } from "../models/catalogue.js";
 import { Dialog, DialogButton } from "../ui/dialog.js";
 import { bytes, shortTime } from "../ui/format.js";
 import { html } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, METERED_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
-import { Field, Form, Problem, Usage, WithCode } from "../ui/widgets.js";
+import { Field, Form, Notices, Problem, Usage, WithCode } from "../ui/widgets.js";
+import { ActionButton } from "./action-button.js";
 import { Arrivals, EngineModels, PullDialog } from "./engine-models.js";
 import { RemovalDialog } from "./removal.js";
 
@@ -45,6 +46,8 @@ function Memory({ node: { up, report, gpus } }) {
   `;
 }
 
+const shownName = ({ name, own_name }) => own_name || name;
+
 const ModelBadge = ({ name, text, tone }) => html`
   <a class="badge ${tone}" href=${link("try", { model: name })}>${text}</a>
 `;
@@ -63,9 +66,22 @@ export function MachineCard({ node, mesh }) {
   const paused = Boolean(node.info.labels.paused);
   // If the machine does not list its engines, gossip still names their models.
   const others = node.info.models.filter((model) => !engines.data || !isAttached(model));
-  const isServed = (name) => node.up && others.some((model) => model.name === name && model.state === "READY");
+  const isReady = (name) => others.some((model) => model.name === name && model.shown_state === "ready");
+  const unserved = new Set(
+    node.info.models.filter(({ name }) => mesh.summaries.get(name)?.state === "paused").map(shownName),
+  );
   const togglePause = () => action.run("pause", { paused: !paused, free_memory: !paused });
-  const detach = ({ url }) => confirm(`Detach ${url} from ${node.name}?`) && action.run("detach", { url });
+  const detach = ({ url, models }) => html`
+    <${ActionButton}
+      text="Detach"
+      quiet
+      node=${node}
+      preview=${{ action: "detach", models: models.map(({ name }) => name).join() }}
+      question="Detach ${url} from ${node.name}?"
+      busy=${action.busy}
+      onConfirm=${() => action.run("detach", { url })}
+    />
+  `;
   const attach = (close) => html`
     <${AttachDialog} node=${node} onAttached=${engines.refresh} onClose=${close} />
   `;
@@ -73,7 +89,7 @@ export function MachineCard({ node, mesh }) {
     <${PullDialog} node=${node} onPulled=${engines.refresh} onClose=${close} />
   `;
   const remove = (close) => html`
-    <${RemovalDialog} node=${node} mesh=${mesh} onClose=${close} />
+    <${RemovalDialog} node=${node} onClose=${close} />
   `;
   return html`
     <section class="card machine" aria-label=${node.name}>
@@ -85,7 +101,7 @@ export function MachineCard({ node, mesh }) {
       <${Memory} node=${node} />
       ${engines.data?.map(
         (engine) => html`
-          <${Engine} key=${engine.url} engine=${engine} onDetach=${operator && detach}>
+          <${Engine} key=${engine.url} engine=${engine} actions=${operator && detach(engine)}>
             <${EngineModels} engine=${engine} node=${node} mesh=${mesh} onChange=${engines.refresh} />
           <//>
         `,
@@ -95,9 +111,9 @@ export function MachineCard({ node, mesh }) {
         others.length > 0 &&
         html`
           <p class="badges">
-            ${[...new Map(others.map(({ name, own_name }) => [name, own_name || name]))].map(
+            ${[...new Map(others.map((model) => [model.name, shownName(model)]))].map(
               ([name, text]) => html`
-                <${ModelBadge} name=${name} text=${text} tone=${isServed(name) ? "good" : "muted"} />
+                <${ModelBadge} name=${name} text=${text} tone=${toneOf(isReady(name) ? "ready" : "stored")} />
               `,
             )}
           </p>
@@ -119,7 +135,8 @@ export function MachineCard({ node, mesh }) {
       ${
         paused &&
         html`
-          <p class="muted">Other machines serve its requests, until it is resumed or restarts.</p>
+          <p class="muted">It runs no requests until it is resumed or restarts.</p>
+          <${Notices} texts=${unserved.size ? [`No other machine serves ${[...unserved].join(", ")}.`] : []} />
         `
       }
       <${Problem} error=${action.error} />
@@ -137,9 +154,21 @@ export function MachineCard({ node, mesh }) {
               node.up &&
               html`
                 <${DialogButton} text="Attach an engine" show=${attach} />
-                <button aria-disabled=${action.busy} onClick=${togglePause}>
-                  ${paused ? "Resume" : "Pause"}
-                </button>
+                ${
+                  paused
+                    ? html`
+                        <button aria-disabled=${action.busy} onClick=${togglePause}>Resume</button>
+                      `
+                    : html`
+                        <${ActionButton}
+                          text="Pause"
+                          node=${node}
+                          preview=${{ action: "pause" }}
+                          busy=${action.busy}
+                          onConfirm=${togglePause}
+                        />
+                      `
+                }
               `
             }
             ${
@@ -155,7 +184,7 @@ export function MachineCard({ node, mesh }) {
   `;
 }
 
-function Engine({ engine, onDetach, children }) {
+function Engine({ engine, actions, children }) {
   const { kind, url, state, problem, models } = engine;
   const tone = ENGINE_TONES[state] ?? "bad";
   const remedy = kind === "Ollama" ? " Add one here, or run `ollama pull NAME` on that machine." : "";
@@ -165,12 +194,7 @@ function Engine({ engine, onDetach, children }) {
         <strong>${kind || "Engine"}</strong>
         <span class="status ${tone}">${state.toLowerCase()}</span>
         <small class="muted address">${url}</small>
-        ${
-          onDetach &&
-          html`
-            <button class="quiet" onClick=${() => onDetach(engine)}>Detach</button>
-          `
-        }
+        ${actions}
       </div>
       ${
         problem &&

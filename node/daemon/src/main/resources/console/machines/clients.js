@@ -2,14 +2,14 @@
 // The base URL of this node, and lines to paste into the usual clients.
 import { newProposalId, propose } from "../api/changes.js";
 import { read, send } from "../api/client.js";
-import { listLanguageModels } from "../api/inference.js";
-import { readKeys } from "../keys/api-keys.js";
+import { describeModel, listModels } from "../api/inference.js";
+import { NewSecret, readKeys } from "../keys/api-keys.js";
 import { planNewKey } from "../keys/key-plans.js";
 import { useKeys } from "../keys/store.js";
 import { html, useState } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, SLOW_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { Choice, Copyable, Field, Form, Problem } from "../ui/widgets.js";
-import { CLIENTS } from "./client-lines.js";
+import { CLIENTS, clientsFor } from "./client-lines.js";
 
 const ROOT = new URL(".", location.href).href.slice(0, -1);
 const TLS = location.protocol === "https:";
@@ -21,34 +21,73 @@ const needsKey = () =>
     (error) => (error.status === 401 ? true : Promise.reject(error)),
   );
 
+/** Shows the lines for one model. It stays chosen if the list changes. */
+function Lines({ models, apiKey }) {
+  const [name, setName] = useState(() => [...models].find(([, { task }]) => task === "chat")?.[0] ?? [...models][0][0]);
+  const [wanted, setWanted] = useState();
+  const [guessed, setGuessed] = useState("chat");
+  const metadata = usePoll(() => describeModel(name), name, SLOW_POLL_MILLIS);
+  const { shown = name, task: told } = models.get(name) ?? {};
+  const inputs = metadata.data?.inputs ?? [];
+  // Some engines do not tell the task of their models. An embedder of images takes no text.
+  const isUntold = metadata.data && !told && inputs.length === 0;
+  const ofImages = told === "embeddings" && inputs[0]?.name === "image";
+  const use = { model: shown, inputs, task: isUntold ? guessed : ofImages ? undefined : told };
+  const clients = clientsFor(use);
+  const client = clients.includes(wanted) ? wanted : clients[0];
+  const options = [...new Set([...models.keys(), name])].map((each) => [each, models.get(each)?.shown ?? each]);
+  return html`
+    <div class="controls">
+      <${Choice} label="Model" options=${options} value=${name} onChoose=${setName} />
+      ${
+        isUntold &&
+        html`
+          <${Choice}
+            label="Task"
+            options=${["chat", "embeddings", "ranking"]}
+            value=${guessed}
+            onChoose=${setGuessed}
+          />
+        `
+      }
+      <${Choice} label="Client" options=${clients} value=${client} onChoose=${setWanted} />
+    </div>
+    <${Problem} error=${metadata.error?.status > 0 && metadata.error} />
+    ${
+      metadata.data &&
+      html`
+        <${Copyable} label="lines" text=${CLIENTS[client]({ ...use, root: ROOT, key: apiKey, tls: TLS })} />
+      `
+    }
+  `;
+}
+
 export function ClientSetup() {
   const { operator } = useKeys();
-  const models = usePoll(listLanguageModels, null, MEDIUM_POLL_MILLIS).data ?? [];
+  const models = usePoll(listModels, null, MEDIUM_POLL_MILLIS).data;
   const keyed = usePoll(needsKey, null, SLOW_POLL_MILLIS).data;
-  const [client, setClient] = useState(Object.keys(CLIENTS)[0]);
-  const [chosen, setChosen] = useState();
-  const creating = useAction(async ({ name }) => {
-    const { plan, text } = await planNewKey(await readKeys(), { name, role: "client", tenant: "default" });
-    await propose(newProposalId(), plan);
-    return text;
+  const [created, setCreated] = useState([]);
+  const creating = useAction(async ({ name }, form) => {
+    const made = await planNewKey(await readKeys(), { name, role: "client", tenant: "default" });
+    await propose(newProposalId(), made.plan);
+    setCreated([...created, made]);
+    form.reset();
   });
-  const model = models.includes(chosen) ? chosen : (models[0] ?? "MODEL");
-  const key = creating.data ?? (keyed ? "YOUR_KEY" : "");
+  const key = created.at(-1)?.text ?? (keyed ? "YOUR_KEY" : "");
   return html`
     <section class="card" aria-label="Use the models">
       <h2>Use the models</h2>
       <h3>Base URL, for any OpenAI client</h3>
       <${Copyable} label="base URL" text="${ROOT}/v1" />
-      <div class="controls">
-        <${Choice} label="Client" options=${Object.keys(CLIENTS)} value=${client} onChoose=${setClient} />
-        ${
-          models.length > 1 &&
-          html`
-            <${Choice} label="Model" options=${models} value=${model} onChoose=${setChosen} />
-          `
-        }
-      </div>
-      <${Copyable} label="lines" text=${CLIENTS[client]({ root: ROOT, model, key, tls: TLS })} />
+      ${
+        models?.size > 0
+          ? html`
+              <${Lines} models=${models} apiKey=${key} />
+            `
+          : html`
+              <p class="muted">The lines for clients appear here once a model is served.</p>
+            `
+      }
       ${
         TLS &&
         html`
@@ -73,13 +112,7 @@ export function ClientSetup() {
         `
       }
       <${Problem} error=${creating.error} />
-      ${
-        creating.data &&
-        html`
-          <p class="notice good" role="status">The lines above have the new key. Save it: it is not shown again.</p>
-          <${Copyable} label="key" text=${creating.data} />
-        `
-      }
+      ${created.map(NewSecret)}
     </section>
   `;
 }

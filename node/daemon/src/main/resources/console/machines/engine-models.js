@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // The models of one engine with their sizes and speeds, and what an operator can do with those of an Ollama.
 import { command } from "../api/changes.js";
+import { read } from "../api/client.js";
 import { useKeys } from "../keys/store.js";
+import { toneOf } from "../models/catalogue.js";
 import { Dialog, DialogButton } from "../ui/dialog.js";
 import { bytes, number, percent } from "../ui/format.js";
 import { html, useState } from "../ui/preact.js";
-import { useAction } from "../ui/requests.js";
+import { SLOW_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Choice, Field, Form, Meter, Problem } from "../ui/widgets.js";
+import { ActionButton } from "./action-button.js";
 
 export const sizeOf = ({ size_bytes }) => (size_bytes > 0 ? bytes(size_bytes) : "");
 export const speedOf = ({ tokens_per_second }) => (tokens_per_second > 0 ? number(tokens_per_second) : "");
@@ -29,12 +32,19 @@ const NAME_COLUMN = {
           <a href=${link("try", { model: name })}>${own_name}</a>
         `,
 };
-const STATE_COLUMN = {
+
+/** An engine knows its memory, but only the node knows whether the model gets requests. */
+const stateColumn = (node) => ({
   title: "State",
-  cell: (model) => html`
-    <span class="status ${model.loaded && !model.hidden ? "good" : "muted"}">${memoryOf(model)}</span>
-  `,
-};
+  cell(model) {
+    const state = node.info.models.find(({ name }) => name === model.name)?.shown_state;
+    const isOut = state === "paused" || state === "engine unavailable";
+    const tone = isOut ? toneOf(state) : model.loaded && !model.hidden ? "good" : "muted";
+    return html`
+      <span class="status ${tone}">${isOut ? state : memoryOf(model)}</span>
+    `;
+  },
+});
 
 /** Makes a column, unless no model has a value for it. */
 export const columnOf = (models, title, textOf) =>
@@ -47,7 +57,6 @@ export function EngineModels({ engine, node, mesh, onChange }) {
     onChange();
   });
   const { models } = engine;
-  const remove = (model) => confirm(`Delete ${model.own_name} from ${node.name}?`) && action.run("remove", model);
   const copy = (model) => (close) => html`
     <${CopyDialog} model=${model} mesh=${mesh} onClose=${close} />
   `;
@@ -61,7 +70,14 @@ export function EngineModels({ engine, node, mesh, onChange }) {
             ${model.loaded ? "Unload" : "Load"}
           </button>
           <${DialogButton} text="Copy to" show=${copy(model)} />
-          <button aria-disabled=${action.busy} onClick=${() => remove(model)}>Delete</button>
+          <${ActionButton}
+            text="Delete"
+            node=${node}
+            preview=${{ action: "delete", models: model.name }}
+            question="Delete ${model.own_name} from ${node.name}?"
+            busy=${action.busy}
+            onConfirm=${() => action.run("remove", model)}
+          />
         </div>
       `,
   };
@@ -69,7 +85,7 @@ export function EngineModels({ engine, node, mesh, onChange }) {
     NAME_COLUMN,
     ...columnOf(models, "Size", sizeOf),
     ...columnOf(models, "Quantization", ({ quantization }) => quantization),
-    STATE_COLUMN,
+    stateColumn(node),
     ...columnOf(models, "Tokens/s", speedOf),
     ...(operator && engine.kind === "Ollama" ? [actions] : []),
   ];
@@ -92,9 +108,19 @@ const GOES_ON = html`
   <p class="muted" role="status">It goes on if you close this window.</p>
 `;
 
+/** Each machine is asked on its own, so a fleet offers only some. */
+const MAX_ASKED = 24;
+
+async function hasOllama({ id }) {
+  const { engines } = await read(`admin/v1/nodes/${id}/engines`).catch(() => ({ engines: [] }));
+  return engines.some(({ kind }) => kind === "Ollama") && id;
+}
+
 function CopyDialog({ model, mesh, onClose }) {
   const [chosen, setChosen] = useState();
-  const targets = mesh.nodes.filter(({ up, info }) => up && !info.models.some(({ name }) => name === model.name));
+  const lacking = mesh.nodes.filter(({ up, info }) => up && !info.models.some(({ name }) => name === model.name));
+  const able = usePoll(() => Promise.all(lacking.slice(0, MAX_ASKED).map(hasOllama)), null, SLOW_POLL_MILLIS).data;
+  const targets = lacking.filter(({ id }) => able?.includes(id));
   const target = mesh.nodes.find(({ id }) => id === chosen) ?? targets[0];
   const copying = useAction(async () => {
     setChosen(target.id);
@@ -121,7 +147,7 @@ function CopyDialog({ model, mesh, onClose }) {
               <${Problem} error=${copying.error} />
             `
           : html`
-              <p>Every machine that is up has this model.</p>
+              <p>${able ? "No machine that is up has an Ollama without this model." : "Asking the machines…"}</p>
             `
       }
     <//>

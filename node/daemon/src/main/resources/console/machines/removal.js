@@ -2,13 +2,12 @@
 // The dialog that revokes a machine, and then replaces the mesh key that it knows.
 import { newProposalId, propose, randomHex } from "../api/changes.js";
 import { read } from "../api/client.js";
-import { isAttached } from "../models/catalogue.js";
 import { Dialog } from "../ui/dialog.js";
-import { shellWord } from "../ui/format.js";
 import { Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
 import { useAction, usePoll } from "../ui/requests.js";
 import { Notices, Problem } from "../ui/widgets.js";
+import { previewAction } from "./action-button.js";
 
 const MESH_KEY_BYTES = 32;
 
@@ -36,21 +35,14 @@ async function remove(plan) {
   }
 }
 
-/** Names the models that no other machine has. */
-function lossesOf(node, { nodes }) {
-  const elsewhere = nodes.filter(({ id }) => id !== node.id).flatMap(({ info }) => info.models);
-  const only = node.info.models.filter(
-    (model) => !elsewhere.some(({ name, version }) => name === model.name && version === model.version),
-  );
-  if (only.length === 0) return [];
-  const remedy = only.every(isAttached)
-    ? ""
-    : ` \`rhizome node retire ${shellWord(node.name)}\` moves stored ones first.`;
-  return [`No other machine has ${[...new Set(only.map(({ name }) => name))].join(", ")}.${remedy}`];
-}
-
-export function RemovalDialog({ node, mesh, onClose }) {
-  const plan = usePoll(() => read(`admin/v1/nodes/${node.id}/removal`));
+export function RemovalDialog({ node, onClose }) {
+  const plan = usePoll(async () => {
+    const [removal, effects] = await Promise.all([
+      read(`admin/v1/nodes/${node.id}/removal`),
+      previewAction(node, { action: "remove" }),
+    ]);
+    return { ...removal, warnings: [...effects.warnings, ...removal.warnings] };
+  });
   const removing = useAction(async () => {
     await remove(plan.data);
     onClose();
@@ -59,7 +51,7 @@ export function RemovalDialog({ node, mesh, onClose }) {
     !plan.error &&
     html`
       <p>It leaves the mesh at once, and its running requests end. To return, it must join again with a new code.</p>
-      <${Notices} texts=${[...lossesOf(node, mesh), ...warnings]} />
+      <${Notices} texts=${warnings} />
       <button class="danger" onClick=${removing.run}>Remove ${node.name}</button>
     `;
   return html`

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The panel with everything that is known about one node.
-import { isAttached, stateText } from "../models/catalogue.js";
+import { isAttached, toneOf } from "../models/catalogue.js";
 import { bytes, count, dateTime, duration, latency, rate } from "../ui/format.js";
 import { html, useEffect, useRef } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { Notices, Usage } from "../ui/widgets.js";
-import { ownWarnings, rttBetween } from "./snapshot.js";
+import { rttBetween } from "./snapshot.js";
 
 const MAX_LINKS = 5;
 
@@ -34,7 +34,7 @@ export function NodeDetails({ selected, mesh }) {
     if (selected) heading.current.scrollIntoView({ block: "nearest" });
   }, [selected?.id]);
   const { info, report } = node;
-  const problems = [node.report_error, ...ownWarnings(report?.status)].filter(Boolean);
+  const problems = [node.report_error, ...node.warnings].filter(Boolean);
   const links = node.links
     .filter((each) => each.requests_per_second > 0 && mesh.byId.has(each.peer))
     .slice(0, MAX_LINKS);
@@ -47,8 +47,8 @@ export function NodeDetails({ selected, mesh }) {
     );
   const modelBadge = (model) => html`
     <a
-      class="badge ${node.up && model.state === "READY" ? "good" : "muted"}"
-      title=${stateText(model)}
+      class="badge ${toneOf(model.shown_state)}"
+      title=${model.shown_state}
       href=${link("models", { model: model.name })}
     >
       ${model.name}${!isAttached(model) && ` v${model.version}`}

@@ -20,7 +20,7 @@ export const isFleet = ({ sites }) =>
 export const pageOf = ({ page }) => Math.max(1, Math.floor(Number(page)) || 1);
 
 function fleetQuery(view, parameters) {
-  if (WITH_ALL_NODES.includes(view)) return { limit: ALL_NODES };
+  if (WITH_ALL_NODES.includes(view)) return { limit: ALL_NODES, model_summaries: true };
   if (view !== "mesh") return { limit: 1 };
   const { filter, node } = parameters;
   return { limit: PAGE_NODES, offset: (pageOf(parameters) - 1) * PAGE_NODES, filter, focus: node };
@@ -34,7 +34,8 @@ export function useMesh(load, view, parameters) {
   // The selection in a small mesh is no part of the poll's subject, so that a click does not clear the map.
   const [selection] = useState({});
   selection.focus = parameters.node;
-  const poll = usePoll(() => load(query ?? { limit: MAX_NODES, ...selection }), query, fleet ? period : undefined);
+  const whole = { limit: MAX_NODES, model_summaries: true };
+  const poll = usePoll(() => load(query ?? { ...whole, ...selection }), query, fleet ? period : undefined);
   useLayoutEffect(() => {
     if (poll.data) setFleet(isFleet(poll.data));
   }, [poll.data]);

@@ -11,6 +11,7 @@ export function parseMesh(response) {
     nodes,
     sites: response.totals.sites,
     modelNames: response.totals.models,
+    summaries: new Map((response.totals.model_summaries ?? []).map((model) => [model.name, model])),
     matching: response.totals.matching,
     siteReports: response.sites,
     byId: new Map(nodes.map((node) => [node.id, node])),
@@ -33,7 +34,7 @@ function parseNode(entry) {
     up,
     report,
     rttMicros,
-    health: health(entry),
+    health: lookOf(entry.health),
     load: status?.limit ? status.in_flight / status.limit : 0,
     memory: memory_total_bytes ? 1 - memory_free_bytes / memory_total_bytes : -1,
     servedRate: report?.served_per_second ?? 0,
@@ -45,23 +46,17 @@ function parseNode(entry) {
 
 const isOutdated = (entry) => entry.report_error !== "" && entry.report_age_millis > STALE_MILLIS;
 
-/** Every node reports the absent nodes and their models, which are no fault of its own. */
-export function ownWarnings(status) {
-  const ofOthers = (status?.problems ?? []).filter(({ kind }) => /^(node-absent|site-absent|model-down)$/.test(kind));
-  return (status?.warnings ?? []).filter((text) => !ofOthers.some(({ summary }) => text.includes(summary)));
-}
+const LOOKS = [
+  { tone: "good", symbol: "", texts: ["healthy"] },
+  { tone: "bad", symbol: "×", texts: ["dead", "absent", "out of reach"] },
+  { tone: "muted", symbol: "–", texts: ["left", "paused", "drained"] },
+  { tone: "warn", symbol: "!", texts: ["warning"] },
+];
 
-function health({ info, report, report_error }) {
-  if (info.status === "DEAD") return { text: "dead", tone: "bad", symbol: "×" };
-  if (info.status === "ABSENT") return { text: "absent", tone: "bad", symbol: "×" };
-  if (info.status === "LEFT") return { text: "left", tone: "muted", symbol: "–" };
-  if (info.out_of_reach) return { text: "out of reach", tone: "bad", symbol: "×" };
-  if (info.status === "SUSPECT") return { text: "suspect", tone: "warn", symbol: "?" };
-  if (info.labels.paused) return { text: "paused", tone: "muted", symbol: "–" };
-  if (info.labels.drained) return { text: "drained", tone: "muted", symbol: "–" };
-  if (report_error) return { text: "no report", tone: "warn", symbol: "?" };
-  if (ownWarnings(report?.status).length > 0) return { text: "warning", tone: "warn", symbol: "!" };
-  return { text: "healthy", tone: "good", symbol: "" };
+/** Adds the colour and the symbol to the node's word for a health. */
+function lookOf(text) {
+  const { tone = "warn", symbol = "?" } = LOOKS.find(({ texts }) => texts.includes(text)) ?? {};
+  return { text, tone, symbol };
 }
 
 function measuredRtt(from, to) {

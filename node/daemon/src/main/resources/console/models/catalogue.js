@@ -8,12 +8,19 @@ const ENGINE_MARK = toHex(utf8("engine\0\0"));
 
 export const isAttached = ({ manifest_id }) => manifest_id.includes(ENGINE_MARK);
 
-/** Names a copy's state. An engine loads its models by itself, and one that does not answer has them only stored. */
-export const stateText = (model) =>
-  (isAttached(model) && { EVICTED: "idle", STORED: "engine unavailable" }[model.state]) || model.state.toLowerCase();
+/** The node's words for the states of copies and models, by their need of attention. */
+const STATES = [
+  { tone: "muted", texts: ["stored", "not loaded"] },
+  { tone: "good", texts: ["idle", "ready"] },
+  { tone: "warn", texts: ["paused", "short of copies"] },
+  { tone: "bad", texts: ["engine unavailable", "away", "down"] },
+];
+
+const rankOf = (text) => STATES.findIndex(({ texts }) => texts.includes(text));
+export const toneOf = (text) => STATES[rankOf(text)]?.tone ?? "muted";
 
 export const requestRate = (replica) => replica.traffic?.requests_per_second ?? 0;
-export const isReady = ({ node, state }) => node.up && state === "READY";
+export const isReady = ({ shown_state }) => shown_state === "ready";
 
 function replicasOn(node, placed) {
   return node.info.models.map((model) => {
@@ -26,27 +33,7 @@ function replicasOn(node, placed) {
   });
 }
 
-/** Returns the versions that get the requests which name none. A Model document can split them between several. */
-function currentVersions(replicas, targets, rollout) {
-  if (rollout) return [rollout.phase === "COMPLETED" ? rollout.to_version : rollout.from_version];
-  if (targets.length) return targets.map(({ version }) => version);
-  const loaded = [...Map.groupBy(replicas.filter(isReady), ({ version }) => version)];
-  const current = loaded.find(([, own], i) => loaded.slice(i + 1).every(([, older]) => 2 * own.length > older.length));
-  return current ? [current[0]] : [];
-}
-
-/** The rank orders models by their need of attention. */
-function stateOf(replicas, targets) {
-  if (!replicas.some(({ node }) => node.up)) return { text: "down", tone: "bad", rank: 3 };
-  if (targets.some(({ missing }) => missing > 0)) return { text: "short of copies", tone: "warn", rank: 2 };
-  if (replicas.some(isReady)) return { text: "ready", tone: "good", rank: 1 };
-  if (!replicas.every(isAttached)) return { text: "not loaded", tone: "muted", rank: 0 };
-  return replicas.some(({ node, state }) => node.up && state === "EVICTED")
-    ? { text: "idle", tone: "good", rank: 0 }
-    : { text: "engine unavailable", tone: "bad", rank: 3 };
-}
-
-export function catalogueOf(nodes, placement, rollouts = []) {
+export function catalogueOf({ nodes, summaries }, placement, rollouts = []) {
   const placed = Map.groupBy(placement?.models ?? [], ({ name }) => name);
   const all = nodes
     .flatMap((node) => replicasOn(node, placed))
@@ -54,18 +41,20 @@ export function catalogueOf(nodes, placement, rollouts = []) {
   return [...Map.groupBy(all, ({ name }) => name)].map(([name, replicas]) => {
     const targets = placed.get(name) ?? [];
     const rollout = rollouts.find(({ model }) => model === name);
-    const current = currentVersions(replicas, targets, rollout);
+    const summary = summaries.get(name);
+    const wanted = targets.length ? targets.map(({ version }) => version) : [summary.current_version];
     const counted = replicas.filter(
-      (each) => isReady(each) && current.includes(each.version) && !each.copy?.not_counted,
+      (each) => isReady(each) && wanted.includes(each.version) && !each.copy?.not_counted,
     );
+    const isShort = summary.state === "ready" && targets.some(({ missing }) => missing > 0);
+    const text = isShort ? "short of copies" : summary.state;
     return {
+      ...summary,
       id: name,
-      name,
       replicas,
       targets,
       rollout,
-      current,
-      state: stateOf(replicas, targets),
+      state: { text, tone: toneOf(text), rank: rankOf(text) },
       placements: [...new Set(targets.flatMap((target) => target.placements))],
       minimum: targets.length ? sum(targets, ({ minimum }) => minimum) : undefined,
       ready: counted.length,

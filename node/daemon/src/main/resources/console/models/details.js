@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page of one model: its versions with their holders, its rollout and its placement.
 import { OperatorHint } from "../keys/view.js";
-import { RolloutButton, RolloutCard } from "../rollouts/card.js";
+import { RolloutCard } from "../rollouts/card.js";
+import { RolloutStart } from "../rollouts/start.js";
 import { html } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { isAttached } from "./catalogue.js";
@@ -9,7 +10,7 @@ import { PlacementCard, PlacementLinks } from "./placement.js";
 import { Version } from "./version.js";
 
 export function ModelDetails({ model, nodes, placement }) {
-  const { name, replicas, state, current, placements, minimum, rollout, targets } = model;
+  const { name, replicas, state, placements, minimum, rollout, targets, fallbacks } = model;
   const stored = !replicas.every(isAttached);
   const versions = [...Map.groupBy(replicas, ({ version }) => version)];
   return html`
@@ -29,7 +30,7 @@ export function ModelDetails({ model, nodes, placement }) {
             stored &&
             rollout?.phase !== "RUNNING" &&
             html`
-              <${RolloutButton} model=${name} action="start" text="Start a rollout" />
+              <${RolloutStart} model=${name} versions=${versions.map(([version]) => version)} />
             `
           }
         </div>
@@ -44,12 +45,19 @@ export function ModelDetails({ model, nodes, placement }) {
           </p>
         `
       }
+      ${
+        fallbacks.length > 0 &&
+        html`
+          <p class="muted">If no holder can begin in time, requests fall back to ${fallbacks.join(", then ")}.</p>
+        `
+      }
       ${versions.map(
         ([version, own]) => html`
           <${Version}
             key=${version}
             replicas=${own}
-            current=${current.includes(version)}
+            current=${version === model.current_version}
+            neededCopies=${version === model.waiting_version && model.needed_copies}
             modelRate=${model.rate}
             nodes=${nodes}
           />

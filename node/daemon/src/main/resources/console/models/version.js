@@ -2,13 +2,14 @@
 // Shows one version of a model with its holders, and lets an operator load and unload it.
 import { command } from "../api/changes.js";
 import { useKeys } from "../keys/store.js";
+import { ActionButton } from "../machines/action-button.js";
 import { NodeLink } from "../mesh/node-details.js";
 import { latency, percent, rate, sum } from "../ui/format.js";
 import { html, useState } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
 import { Table } from "../ui/table.js";
 import { Choice, Meter, Problem } from "../ui/widgets.js";
-import { isAttached, isReady, requestRate, stateText } from "./catalogue.js";
+import { isAttached, isReady, requestRate, toneOf } from "./catalogue.js";
 
 export const NODE_COLUMN = {
   title: "Node",
@@ -17,16 +18,15 @@ export const NODE_COLUMN = {
   `,
 };
 
-function CopyState(replica) {
-  const { node, state, copy } = replica;
+function CopyState({ node, shown_state, copy }) {
   if (!node.up)
     return html`
       <span class="status bad">node is ${node.health.text}</span>
     `;
   const remark = copy?.failure || (copy?.not_counted && `not counted: ${copy.not_counted}`);
   return html`
-    <span class="status ${state === "READY" ? "good" : "muted"}">
-      ${copy?.standby ? "standby" : stateText(replica)}
+    <span class="status ${toneOf(shown_state)}">
+      ${copy?.standby && shown_state === "idle" ? "standby" : shown_state}
     </span>
     ${
       copy?.pinned &&
@@ -56,30 +56,34 @@ const HOLDER_COLUMNS = [
   { title: "Failed", cell: ({ traffic }) => traffic?.failed ?? "–" },
 ];
 
-export function Version({ replicas, current, modelRate, nodes }) {
+export function Version({ replicas, current, neededCopies, modelRate, nodes }) {
   const { operator } = useKeys();
   const [{ name, version }] = replicas;
   const attached = isAttached(replicas[0]);
   const controllable = operator && !attached;
   const ready = new Set(replicas.filter(isReady).map(({ node }) => node));
-  const targets = nodes.filter((node) => node.up && !ready.has(node));
+  const targets = nodes.filter((node) => node.up && !node.info.labels.paused && !ready.has(node));
   const share = sum(replicas, requestRate) / modelRate;
-  const control = useAction(async (action, node) => {
-    await command(action, node.id, { name, version });
+  const [unloading, setUnloading] = useState();
+  const control = useAction(async (action, node, { keeperId = "", ...overrides } = {}) => {
+    setUnloading(action === "unload" && node);
+    if (keeperId) await command("load", keeperId, { name, version });
+    await command(action, node.id, { name, version, ...overrides });
     return `${node.name} has ${action}ed ${name} v${version}.`;
   });
 
-  function unload(node) {
-    if (ready.size > 1 || confirm(`Only ${node.name} serves ${name} v${version}. Unload it?`))
-      control.run("unload", node);
-  }
-
   const actions = {
     title: "Action",
-    cell: ({ node }) =>
-      ready.has(node) &&
+    cell: ({ node, shown_state }) =>
+      ["ready", "idle"].includes(shown_state) &&
       html`
-        <button aria-disabled=${control.busy} onClick=${() => unload(node)}>Unload</button>
+        <${ActionButton}
+          text="Unload"
+          node=${node}
+          preview=${{ action: "unload", models: name, version }}
+          busy=${control.busy}
+          onConfirm=${(keeperId) => control.run("unload", node, { keeperId })}
+        />
       `,
   };
   return html`
@@ -93,12 +97,18 @@ export function Version({ replicas, current, modelRate, nodes }) {
         `
       }
       ${
+        neededCopies &&
+        html`
+          <span class="badge warn">becomes current with ${neededCopies} loaded</span>
+        `
+      }
+      ${
         modelRate > 0
           ? html`
               <${Meter} share=${share} text="${percent(share)} of ${rate(modelRate)}" />
             `
           : html`
-              <span class="muted">idle</span>
+              <span class="muted">no requests</span>
             `
       }
     </div>
@@ -121,6 +131,15 @@ export function Version({ replicas, current, modelRate, nodes }) {
       `
     }
     <${Problem} error=${control.error} />
+    ${
+      unloading &&
+      control.error?.message.includes("--replace-vectors") &&
+      html`
+        <button class="danger" onClick=${() => control.run("unload", unloading, { replace_vectors: true })}>
+          Unload, and replace the vectors
+        </button>
+      `
+    }
   `;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Models view: a list of all models that can be searched, or the page of one.
+import { columnOf } from "../machines/engine-models.js";
 import { RolloutBadge, useRollouts } from "../rollouts/card.js";
 import { bytes, count, includesText, rate } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
@@ -18,6 +19,11 @@ const MAX_NAMED_MACHINES = 3;
 function machinesOf({ replicas }) {
   const names = [...new Set(replicas.map(({ node }) => node.name))];
   return names.length > MAX_NAMED_MACHINES ? count(names.length, "machine") : names.join(", ");
+}
+
+function describeVersions({ replicas, current_version: current, waiting_version: waiting }) {
+  if (replicas.every(isAttached) || !current) return "–";
+  return `v${current}${waiting ? `, v${waiting} waits` : ""}`;
 }
 
 /** The models of engines have no versions and no placement, so they need only the columns that are `common`. */
@@ -39,8 +45,12 @@ const MODEL_COLUMNS = [
     sortBy: ({ state }) => state.rank,
   },
   { title: "Machines", common: true, cell: machinesOf },
-  { title: "Loaded on", common: true, cell: ({ replicas }) => machinesOf({ replicas: replicas.filter(isReady) }) || "–" },
-  { title: "Current", cell: ({ current }) => current.map((version) => `v${version}`).join(", ") || "–" },
+  {
+    title: "Loaded on",
+    common: true,
+    cell: ({ replicas }) => machinesOf({ replicas: replicas.filter(isReady) }) || "–",
+  },
+  { title: "Current", cell: describeVersions },
   {
     title: "Ready",
     cell: ({ ready, minimum }) => html`
@@ -93,7 +103,7 @@ export function ModelsView({ mesh, parameters }) {
   const placement = usePlacement();
   const rollouts = useRollouts();
   const facts = useEngineFacts(mesh.data?.nodes ?? []);
-  const models = catalogueOf(mesh.data?.nodes ?? [], placement.data, rollouts.data?.rollouts).map((model) => ({
+  const models = (mesh.data ? catalogueOf(mesh.data, placement.data, rollouts.data?.rollouts) : []).map((model) => ({
     ...model,
     facts: facts.get(model.name) ?? [],
   }));
@@ -136,6 +146,7 @@ function ModelList({ models, placement }) {
     `;
   const stored = models.some(({ replicas }) => !replicas.every(isAttached));
   const columns = [...MODEL_COLUMNS.filter(({ common }) => common || stored), ...factColumns(models)];
+  columns.push(...columnOf(models, "Falls back to", ({ fallbacks }) => fallbacks.join(", ")));
   const rows = models.filter((model) => includesText(searchTexts(model), search));
   return html`
     <section class="card">

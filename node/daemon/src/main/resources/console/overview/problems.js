@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows what is wrong now, with remedies.
+import { read } from "../api/client.js";
 import { count } from "../ui/format.js";
 import { html, useState } from "../ui/preact.js";
 import { link } from "../ui/route.js";
@@ -7,6 +8,11 @@ import { Notices, WithCode } from "../ui/widgets.js";
 
 const TONES = { critical: "bad", warning: "warn", info: "info" };
 const SHOWN_PROBLEMS = 8;
+const MAX_PROBLEMS = 2000;
+
+/** Reads the problems of one kind, or of all. Firing alerts are among them. */
+export const readProblems = (kind = undefined) =>
+  read("admin/v1/problems", { query: { summary: true, with_alerts: true, kind, limit: MAX_PROBLEMS } });
 
 export const Severity = ({ severity }) => html`
   <span class="badge ${TONES[severity] ?? "muted"}">${severity}</span>
@@ -17,6 +23,8 @@ const needingAction = (poll) => poll.data?.problems.filter(({ severity }) => sev
 /** Returns the address of the view that shows a problem's subject, if there is one. */
 function subjectLink({ kind, subject, count: grouped }) {
   if (grouped) return link("overview", { problem: kind });
+  if (kind === "latency" || kind === "errors") return link("overview", { model: subject, hours: 1 });
+  if (kind.startsWith("upgrade-")) return link("upgrade");
   if (kind === "drift") return link("drift", { model: subject.replace(/\/(in|out)put$/, "") });
   if (/^(model-(down|short)|rollout|version)/.test(kind)) return link("models", { model: subject });
   if (/^(node|site)-/.test(kind)) return link("mesh", { filter: subject });
@@ -54,7 +62,7 @@ export function Problems({ problems, missing, kind }) {
         <h2 class="status warn">No problems in the parts that answered</h2>
       `
     : html`
-        <h2 class="status good">No problems now</h2>
+        <h2 class="status good">${kind ? "No problems of this kind now" : "No problems now"}</h2>
       `;
   return html`
     <section class="card" aria-label="Problems">

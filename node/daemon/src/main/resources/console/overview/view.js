@@ -6,15 +6,29 @@ import { Graphs } from "../history/graphs.js";
 import { Outages } from "../history/outages.js";
 import { readHistory } from "../history/queries.js";
 import { ScopeControls, scopeOf } from "../history/scope.js";
+import { Totals } from "../history/totals.js";
 import { Use } from "../history/use.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html } from "../ui/preact.js";
-import { SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
+import { MEDIUM_POLL_MILLIS, SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
 import { link, navigate } from "../ui/route.js";
 import { Choice } from "../ui/widgets.js";
-import { Problems } from "./problems.js";
+import { Problems, readProblems } from "./problems.js";
 
 const LATEST_EVENTS = 8;
+
+const ProblemsNow = ({ poll, kind }) => html`
+  <${Polled}
+    poll=${poll}
+    show=${(data) => html`
+      <${Problems} ...${data} kind=${kind} />
+    `}
+  />
+`;
+
+const ProblemsOfKind = ({ kind }) => html`
+  <${ProblemsNow} poll=${usePoll(() => readProblems(kind), kind, MEDIUM_POLL_MILLIS)} kind=${kind} />
+`;
 
 export function OverviewView({ mesh, problems, parameters }) {
   const history = usePoll(() => readHistory(scopeOf(parameters)), scopeOf(parameters), SLOW_POLL_MILLIS);
@@ -28,6 +42,7 @@ export function OverviewView({ mesh, problems, parameters }) {
       <${Outages} outages=${outages} parameters=${parameters} />
       <${Failures} answer=${answer} parameters=${parameters} />
     </div>
+    <${Totals} answer=${answer} />
     <${Use} scope=${scopeOf(parameters)} />
     <section class="card">
       <div class="row spread">
@@ -39,12 +54,7 @@ export function OverviewView({ mesh, problems, parameters }) {
   `;
   return html`
     <${Heading} title="Overview" summary=${mesh.data && `As ${mesh.data.self.name} sees it.`} poll=${problems} />
-    <${Polled}
-      poll=${problems}
-      show=${(data) => html`
-        <${Problems} ...${data} kind=${parameters.problem} />
-      `}
-    />
+    <${parameters.problem ? ProblemsOfKind : ProblemsNow} poll=${problems} kind=${parameters.problem} />
     <${ScopeControls}
       view="overview"
       parameters=${parameters}

@@ -9,16 +9,45 @@ import { useAction } from "../ui/requests.js";
 import { Field, Form, Problem } from "../ui/widgets.js";
 import { SHAPES } from "./shapes.js";
 
+/** Returns the latest spec of a pipeline that had no `objects`, as far as the first page of its history tells. */
+async function readPlainSpec(pipeline) {
+  const { records } = await read("admin/v1/policy/history", { query: { kind: "Pipeline", name: pipeline } });
+  return records
+    .flatMap(({ changes }) => changes)
+    .filter(({ kind, name, body }) => kind === "Pipeline" && name === pipeline && body)
+    .map(({ body }) => JSON.parse(body))
+    .find(({ objects }) => !objects);
+}
+
+/** Takes back what the first shape did to a pipeline: its sinks get results again, or only changes if they did. */
+async function removeObjects(pipeline, spec) {
+  delete spec.objects;
+  const before = await readPlainSpec(pipeline);
+  const targetOf = (sink) => JSON.stringify({ ...sink, changes: undefined });
+  for (const sink of spec.sinks ?? []) {
+    sink.changes = before?.sinks?.find((earlier) => targetOf(earlier) === targetOf(sink))?.changes;
+  }
+}
+
 /** Plans to give a shape these points; without points it is removed. The plan fails if the pipeline has changed. */
 async function planShape(pipeline, { field, name, points }) {
   const { resources } = await read("admin/v1/policy");
   const { body, version } = resources.find((each) => each.kind === "Pipeline" && each.name === pipeline);
   const spec = JSON.parse(body);
+  const warnings = spec.objects ? [] : ["The sinks of this pipeline will get events in place of results."];
   spec.objects = { ...spec.objects, [field]: { ...spec.objects?.[field], [name]: points } };
+  if (!Object.values(spec.objects[field]).some(Boolean)) delete spec.objects[field];
   // With objects, each sink gets only events.
   spec.sinks?.forEach((sink) => delete sink.changes);
+  if (Object.keys(spec.objects).length === 0) {
+    await removeObjects(pipeline, spec);
+    warnings.push("No shape is left, so the sinks will get results in place of events.");
+  } else if (!points && !spec.objects.zones && !spec.objects.lines) {
+    warnings.push("The sinks will get the events of the whole frame. For results, remove `objects` under Policy.");
+  }
   const yaml = JSON.stringify({ kind: "Pipeline", name: pipeline, version, spec });
-  return read("admin/v1/policy/plan", { json: { yaml } });
+  const plan = await read("admin/v1/policy/plan", { json: { yaml } });
+  return { ...plan, warnings: [...warnings, ...(plan.warnings ?? [])] };
 }
 
 function describe({ field, name }, counts) {
@@ -61,7 +90,7 @@ export function ShapeEditor({ pipeline, shapes, counts, draft, onDraft }) {
     ${
       draft
         ? html`
-            <${DraftForm} draft=${draft} first=${!counts} onDraft=${onDraft} onDone=${planning.run} />
+            <${DraftForm} draft=${draft} onDraft=${onDraft} onDone=${planning.run} />
           `
         : operator &&
           html`
@@ -79,7 +108,7 @@ export function ShapeEditor({ pipeline, shapes, counts, draft, onDraft }) {
   `;
 }
 
-function DraftForm({ draft, first, onDraft, onDone }) {
+function DraftForm({ draft, onDraft, onDone }) {
   const { noun, points } = SHAPES[draft.field];
   return html`
     <${Form} class="stack" onSubmit=${({ name }) => onDone({ ...draft, name })}>
@@ -87,12 +116,6 @@ function DraftForm({ draft, first, onDraft, onDone }) {
         Click the ${noun === "line" ? "two ends" : "corners"} of the ${noun} on the frame. Draw on the ground: an object
         is where the bottom centre of its box is.
       </p>
-      ${
-        first &&
-        html`
-          <p class="notice warn">The sinks of this pipeline will get events in place of results.</p>
-        `
-      }
       <${Field} label="Name">
         <input name="name" required pattern="[a-z0-9][a-z0-9\\-]*" title="Lower-case letters, digits and -" />
       <//>

@@ -51,7 +51,7 @@ const SINK_COLUMNS = [
   ...["Node", "Queued", "Sent", "Dropped"].map((title) => ({ title, cell: (sink) => sink[title.toLowerCase()] })),
 ];
 
-function PipelineDetails({ name, source, faults, inputs, escalations, sinks }) {
+function PipelineDetails({ name, source, state, faults, inputs, escalations, sinks }) {
   const badges = (counts, noun) =>
     Object.entries(counts).map(
       ([outcome, amount]) => html`
@@ -76,7 +76,7 @@ function PipelineDetails({ name, source, faults, inputs, escalations, sinks }) {
         label="Sinks"
         columns=${SINK_COLUMNS}
         rows=${sinks.map((sink, id) => ({ ...sink, id }))}
-        empty="It has no sinks."
+        empty=${state === "unowned" ? "Its sinks are listed once a node runs it." : "It has no sinks."}
       />
     </section>
   `;

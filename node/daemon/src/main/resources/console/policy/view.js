@@ -10,6 +10,7 @@ import { usePoll } from "../ui/requests.js";
 import { ChangeDialog } from "./change-dialog.js";
 import { resourceName } from "./difference.js";
 import { History } from "./history.js";
+import { findResource, planReplacement } from "./replacement.js";
 import { ResourceIndex } from "./resource-index.js";
 import { ResourceState } from "./resource-state.js";
 
@@ -28,17 +29,8 @@ function summarise({ version, status: { role, leader, voters, age_millis } }, me
   return `Version ${version}, ${age} · ${count(voters.length, "voter")}${leadership}`;
 }
 
-const findResource = (policy, wanted) => policy.resources.find((each) => resourceName(each) === resourceName(wanted));
-
 /** Adds the version line, with which an edit fails if the resource has changed meanwhile. */
 const withVersion = ({ yaml, version }) => yaml.replace(/^spec:/m, `version: ${version}\nspec:`);
-
-/** Plans to give a resource this body; null deletes it. */
-function planReplacement(policy, { kind, name, body, yaml }) {
-  const current = findResource(policy, { kind, name });
-  const change = { kind, name, body, yaml, expected: current?.version ?? 0, previous_yaml: current?.yaml };
-  return { mesh: policy.mesh, basis: policy.version, changes: [change] };
-}
 
 export function PolicyView({ mesh, parameters }) {
   const [draft, setDraft] = useState();
@@ -70,10 +62,10 @@ export function PolicyView({ mesh, parameters }) {
 function Resources({ policy, wanted, onDraft }) {
   const { operator } = useKeys();
   const selected = findResource(policy, wanted);
-  const edit = (text, yaml) =>
+  const edit = (text, yaml, name) =>
     operator &&
     html`
-      <button onClick=${() => onDraft({ yaml })}>${text}</button>
+      <button onClick=${() => onDraft({ yaml, name })}>${text}</button>
     `;
   const replace = (text, change) =>
     operator &&
@@ -87,7 +79,7 @@ function Resources({ policy, wanted, onDraft }) {
       <section class="card">
         <div class="row spread">
           <h2>Resources</h2>
-          ${edit("New", EXAMPLE)}
+          ${edit("New", EXAMPLE, "new")}
         </div>
         <${ResourceIndex} resources=${policy.resources} selected=${selected} />
         <${OperatorHint} task="change policy" />
@@ -100,7 +92,8 @@ function Resources({ policy, wanted, onDraft }) {
               <div class="row spread">
                 <h2>${resourceName(selected)}</h2>
                 <span class="row">
-                  ${edit("Edit", withVersion(selected))}${replace("Delete", { ...selected, body: null, yaml: null })}
+                  ${edit("Edit", withVersion(selected), resourceName(selected))}
+                  ${replace("Delete", { ...selected, body: null, yaml: null })}
                 </span>
               </div>
               <pre>${selected.yaml}</pre>

@@ -58,8 +58,8 @@ export function RolloutBadge({ rollout: { from_version, to_version, phase, unapp
   `;
 }
 
-/** `action` is start, approve, complete or revert. */
-export function RolloutButton({ model, action, text }) {
+/** `action` is approve, complete or revert. */
+function RolloutButton({ model, action, text }) {
   const makePlan = () => read("admin/v1/rollouts/plan", { json: { model, action } });
   return html`
     <${PlanButton} text=${text} primary=${action === "approve"} makePlan=${makePlan} />
@@ -67,7 +67,7 @@ export function RolloutButton({ model, action, text }) {
 }
 
 export function RolloutCard({ rollout }) {
-  const { model, phase, reason, waiting_for, waves, fetches, unapproved_wave } = rollout;
+  const { model, phase, reason, waiting_for, waves, fetches, unapproved_wave, ended_by_operator } = rollout;
   const button = (action, text) => html`
     <${RolloutButton} key=${action} model=${model} action=${action} text=${text} />
   `;
@@ -85,7 +85,8 @@ export function RolloutCard({ rollout }) {
           <${OperatorHint} task="steer it" />
           ${unapproved_wave > 0 && button("approve", `Approve wave ${unapproved_wave}`)}
           ${phase !== "COMPLETED" && button("complete", "Complete")}
-          ${button("revert", phase === "REVERTED" ? "Accept the revert" : "Revert")}
+          ${phase !== "REVERTED" && button("revert", "Revert")}
+          ${phase === "REVERTED" && !ended_by_operator && button("revert", "Accept the revert")}
         </div>
       </div>
       ${

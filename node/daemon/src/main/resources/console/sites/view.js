@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The first page of a fleet: one row for each site, the worst first, and the problems with their remedies.
 import { read } from "../api/client.js";
-import { Problems } from "../overview/problems.js";
+import { isFleet } from "../mesh/paging.js";
+import { Problems, readProblems } from "../overview/problems.js";
 import { compareText, count, includesText, number, shortTime } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
-import { SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
+import { MEDIUM_POLL_MILLIS, SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 
@@ -14,13 +15,15 @@ const TOTALS_ONLY = { offset: 1_000_000, site_details: true };
 const GIGABYTE = 1e9;
 const TONES = { critical: "bad", warning: "warn" };
 
+/** Reads the rows and the list of problems together, so that both show the same moment. */
 async function readSites() {
-  const [{ totals }, { problems }] = await Promise.all([
+  const [{ totals }, { problems }, summary] = await Promise.all([
     read("admin/v1/mesh", { query: TOTALS_ONLY }),
-    read("admin/v1/problems"),
+    read("admin/v1/problems", { query: { with_alerts: true } }),
+    readProblems(),
   ]);
   const bySite = Map.groupBy(problems, ({ site }) => site);
-  return totals.sites
+  const rows = totals.sites
     .map(({ site, nodes, details }) => ({
       id: site,
       nodes,
@@ -32,6 +35,7 @@ async function readSites() {
       (a, b) =>
         a.present / a.nodes - b.present / b.nodes || b.problems.length - a.problems.length || compareText(a.id, b.id),
     );
+  return { rows, summary };
 }
 
 function state({ present, nodes }) {
@@ -64,19 +68,23 @@ const siteLink = ({ id }) => html`
 const COLUMNS = [
   { title: "Site", cell: siteLink, sortBy: (site) => site.id },
   { title: "Nodes", cell: state, sortBy: (site) => site.nodes - site.present },
-  { title: "Last contact", cell: lastContact, sortBy: (site) => (site.present > 0 ? 0 : 1 / (site.last_seen_millis + 1)) },
+  {
+    title: "Last contact",
+    cell: lastContact,
+    sortBy: (site) => (site.present > 0 ? 0 : 1 / (site.last_seen_millis + 1)),
+  },
   { title: "Release", cell: (site) => site.releases.join(", ") || "–", sortBy: (site) => site.releases.join() },
   { title: "Models", cell: modelVersions, sortBy: modelVersions },
   { title: "Data this month", cell: dataSpent, sortBy: (site) => site.month_bytes },
   { title: "Problems", cell: (site) => site.problems.map(problemBadge), sortBy: (site) => site.problems.length },
 ];
 
-export function SitesView({ problems }) {
-  const sites = usePoll(readSites, null, SLOW_POLL_MILLIS);
+export function SitesView({ mesh }) {
+  const sites = usePoll(readSites, null, mesh.data && !isFleet(mesh.data) ? MEDIUM_POLL_MILLIS : SLOW_POLL_MILLIS);
   const [search, setSearch] = useState("");
   const matches = (site) =>
     includesText([site.id, ...site.releases, ...site.models, ...site.problems.map(({ kind }) => kind)], search);
-  const showSites = (all) => html`
+  const showSites = ({ rows, summary }) => html`
     <section class="card">
       <input
         type="search"
@@ -85,19 +93,14 @@ export function SitesView({ problems }) {
         value=${search}
         onInput=${({ target }) => setSearch(target.value)}
       />
-      <${Table} label="Sites" columns=${COLUMNS} rows=${all.filter(matches)} empty="No site matches." />
+      <${Table} label="Sites" columns=${COLUMNS} rows=${rows.filter(matches)} empty="No site matches." />
     </section>
+    <${Problems} ...${summary} />
   `;
-  const inReach = sites.data?.filter(({ present }) => present > 0).length;
-  const summary = sites.data && `${inReach} of ${count(sites.data.length, "site")} in reach.`;
+  const inReach = sites.data?.rows.filter(({ present }) => present > 0).length;
+  const summary = sites.data && `${inReach} of ${count(sites.data.rows.length, "site")} in reach.`;
   return html`
     <${Heading} title="Sites" summary=${summary} poll=${sites} />
     <${Polled} poll=${sites} show=${showSites} />
-    ${
-      problems.data &&
-      html`
-        <${Problems} ...${problems.data} />
-      `
-    }
   `;
 }

@@ -69,7 +69,7 @@ export function Answer({ request, outputs, cut = "" }) {
       ${
         cutRows.includes(String(i)) &&
         html`
-          <p class="muted">${request.texts ? "The model read only a part of this text." : "There are more objects."}</p>
+          <p class="warn">${request.texts ? "The model read only a part of this text." : "There are more objects."}</p>
         `
       }
     </div>

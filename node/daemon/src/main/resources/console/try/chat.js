@@ -2,15 +2,18 @@
 // A streamed conversation with a language model.
 import { randomHex } from "../api/changes.js";
 import { chat } from "../api/inference.js";
+import { useDraft } from "../ui/drafts.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
 import { Choice, Field, Form, Problem } from "../ui/widgets.js";
 import { Message } from "./message.js";
-import { saveChat, savedChats } from "./saved-chats.js";
-import { Trace, traced } from "./trace.js";
+import { currentSession, saveChat, savedChats } from "./saved-chats.js";
+import { describeAnswerer, isFallback, Trace, traced } from "./trace.js";
 
 const MAX_EARLIER_MESSAGES = 100;
 const TITLE_CHARACTERS = 40;
+const SAVE_MILLIS = 1000;
+const BROKE_OFF = "The answer broke off, so it is incomplete.";
 
 /** The log follows a growing answer only while the reader is this close to its end. */
 const FOLLOW_PIXELS = 80;
@@ -28,48 +31,102 @@ function sendOnEnter(event) {
   event.target.form.requestSubmit();
 }
 
+/** Lists what a reader must know about an answer that has ended. */
+function notesOn(trace) {
+  const answerer = describeAnswerer(trace);
+  return [
+    !trace.finish && BROKE_OFF,
+    trace.finish === "length" && "The answer reached the limit of its length, so it is incomplete.",
+    trace.inputCut && "The model read only a part of this chat.",
+    isFallback(trace) && `Answered by ${answerer}.`,
+  ].filter(Boolean);
+}
+
 export function Chat({ model, mesh }) {
   const [current, setCurrent] = useState(() => savedChats(model)[0] ?? newChat(model));
   const [saved, setSaved] = useState(() => savedChats(model));
+  const [draft, setDraft] = useDraft(`chat:${model}`);
   const running = useRef();
   const stop = () => running.current?.abort();
   useEffect(() => stop, []);
 
+  // Follows the changes of other tabs.
+  useEffect(() => {
+    let session = currentSession();
+    function follow() {
+      const chats = savedChats(model);
+      setSaved(chats);
+      if (session !== currentSession()) {
+        session = currentSession();
+        stop();
+        setDraft("");
+        setCurrent(newChat(model));
+      } else if (!running.current) {
+        setCurrent((shown) => chats.find(({ id }) => id === shown.id) ?? shown);
+      }
+    }
+    addEventListener("storage", follow);
+    return () => removeEventListener("storage", follow);
+  }, []);
+
   function keep(changed) {
-    saveChat(changed);
+    const kept = saveChat(changed);
     setSaved(savedChats(model));
-    setCurrent(changed);
+    setCurrent(kept);
+    return kept;
   }
 
   const turn = useAction(async ({ content }, form) => {
-    form.reset();
+    setDraft("");
     running.current = new AbortController();
     const { signal } = running.current;
+    const session = currentSession();
     const asked = [...current.messages, { role: "user", content }];
-    const sent = asked.slice(-MAX_EARLIER_MESSAGES - 1).map(withoutReasoning);
-    const answer = { role: "assistant", content: "", reasoning: "" };
-    const answered = () => ({ ...current, messages: [...asked, { ...answer }] });
-    function append(text, reasoning = "") {
+    const sent = asked
+      .filter((message) => message.content)
+      .slice(-MAX_EARLIER_MESSAGES - 1)
+      .map(withoutReasoning);
+    // The note is saved from the start, because a page that closes cannot add it.
+    const answer = { role: "assistant", content: "", reasoning: "", notes: [BROKE_OFF] };
+    const answered = () => [...asked, { ...answer }];
+    let stored = current;
+    let storedAt = 0;
+    function store(messages = answered()) {
+      if (session === currentSession()) stored = keep({ ...stored, messages });
+      storedAt = Date.now();
+    }
+    function append(text, reasoning) {
       answer.content += text;
       answer.reasoning += reasoning;
-      setCurrent(answered());
+      if (Date.now() - storedAt > SAVE_MILLIS) store();
+      else if (session === currentSession()) setCurrent({ ...stored, messages: answered() });
     }
-    append("");
+    const storeAtExit = () => store();
+    addEventListener("pagehide", storeAtExit);
+    store();
     try {
       const trace = await traced(model, JSON.stringify(sent).length, () => chat(model, sent, signal, append));
-      return { id: current.id, trace };
+      answer.notes = notesOn({ ...trace, inputCut: trace.inputCut || asked.length > MAX_EARLIER_MESSAGES + 1 });
+      store();
+      return { id: stored.id, trace };
     } catch (error) {
+      if (signal.aborted) answer.notes = ["The answer was stopped, so it is incomplete."];
+      // A message that got no answer returns to its field, so that it can be sent again.
+      const returns = !answer.content && !answer.reasoning && !signal.aborted && !form.elements.content.value;
+      if (returns) setDraft(content);
+      store(returns ? current.messages : answered());
       if (signal.aborted) return null;
       throw error;
     } finally {
-      // A message without an answer returns to the field, so that it can be sent again.
-      const began = answer.content || answer.reasoning;
-      if (!began) form.elements.content.value ||= content;
-      keep(began ? answered() : current);
+      removeEventListener("pagehide", storeAtExit);
+      running.current = null;
     }
   });
 
-  const open = (id) => setCurrent(saved.find((each) => each.id === id) ?? newChat(model));
+  function open(id) {
+    turn.clear();
+    setCurrent(saved.find((each) => each.id === id) ?? newChat(model));
+  }
   const isSaved = saved.some(({ id }) => id === current.id);
   return html`
     <section class="card chat">
@@ -101,6 +158,8 @@ export function Chat({ model, mesh }) {
             name="content"
             rows="3"
             placeholder=${entersToSend() ? "Enter sends. Shift+Enter begins a new line." : ""}
+            value=${draft}
+            onInput=${({ target }) => setDraft(target.value)}
             onKeyDown=${sendOnEnter}
             required
           />
@@ -136,8 +195,8 @@ function Log({ messages, busy }) {
   return html`
     <div class="stack" role="log" aria-busy=${busy} ref=${log} onScroll=${onScroll}>
       ${messages.map(
-        (message) => html`
-          <${Message} ...${message} />
+        (message, i) => html`
+          <${Message} ...${message} growing=${busy && i === messages.length - 1} />
         `,
       )}
     </div>

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 // The request forms. Each calls `onSend` with `{body}`, a Blob, and the text form adds its `texts`.
+import { useDraft } from "../ui/drafts.js";
 import { html } from "../ui/preact.js";
 import { Field, Form } from "../ui/widgets.js";
+import { exampleTensor, kindOf, TEXT_LABELS } from "./inputs.js";
 
-const TEXT_LABELS = new Map([
-  ["text", "Text, one sentence per line"],
-  ["query", "Query"],
-  ["question", "Question"],
-]);
-const MAX_EXAMPLE_ELEMENTS = 1024;
+const IMAGE_TYPES = "image/png,image/jpeg,image/webp,image/gif,image/bmp";
 
 const jsonBlob = (text) => new Blob([text], { type: "application/json" });
 
-export function formFor(inputs) {
-  if (inputs.some(({ datatype }) => datatype !== "BYTES")) return TensorForm;
-  if (inputs.every(({ name }) => TEXT_LABELS.has(name))) return TextForm;
-  return inputs.length === 1 ? FileForm : TensorForm;
+export const formFor = (inputs) => ({ tensors: TensorForm, texts: TextForm })[kindOf(inputs)] ?? FileForm;
+
+function DraftArea({ model, name, initial = "", ...attributes }) {
+  const [text, setText] = useDraft(`try:${model}:${name}`, initial);
+  return html`
+    <textarea ...${attributes} name=${name} value=${text} onInput=${({ target }) => setText(target.value)} required />
+  `;
 }
 
 function FileForm({ inputs, onSend }) {
-  const audio = inputs[0].name === "audio";
+  const audio = kindOf(inputs) === "recording";
   function choose({ target }) {
     if (target.files[0]) onSend({ body: target.files[0] });
     target.value = ""; // Lets the user send the same file again.
@@ -28,12 +28,12 @@ function FileForm({ inputs, onSend }) {
     <label class="drop">
       <strong>Choose or drop ${audio ? "a recording" : "an image"}</strong>
       <span class="muted">${audio ? "WAV, MP3, M4A and others" : "PNG, JPEG, WebP, GIF or BMP"}</span>
-      <input type="file" accept=${audio ? ".wav,.aif,.aiff,.au" : "image/png,image/jpeg,image/webp,image/gif,image/bmp"} onChange=${choose} />
+      <input type="file" accept=${audio ? "audio/*,.m4a,.webm,.mp4" : IMAGE_TYPES} onChange=${choose} />
     </label>
   `;
 }
 
-function TextForm({ inputs, onSend }) {
+function TextForm({ model, inputs, onSend }) {
   function submit(fields) {
     const texts = (fields.text ?? "").split(/\r?\n/).filter((line) => line.trim());
     const tensors = inputs.map(({ name, datatype }) => ({
@@ -46,7 +46,7 @@ function TextForm({ inputs, onSend }) {
   }
   const field = ({ name }) => html`
     <${Field} label=${TEXT_LABELS.get(name)}>
-      <textarea name=${name} rows=${name === "text" ? 4 : 1} required />
+      <${DraftArea} model=${model} name=${name} rows=${name === "text" ? 4 : 1} />
     <//>
   `;
   return html`
@@ -57,19 +57,12 @@ function TextForm({ inputs, onSend }) {
   `;
 }
 
-function exampleTensor({ name, datatype, shape }) {
-  const sizes = shape.map((size) => Math.max(1, size));
-  const elements = sizes.reduce((product, size) => product * size, 1);
-  const zero = { BYTES: "", BOOL: false }[datatype] ?? 0;
-  return { name, datatype, shape: sizes, data: elements > MAX_EXAMPLE_ELEMENTS ? [] : Array(elements).fill(zero) };
-}
-
-function TensorForm({ inputs, onSend }) {
+function TensorForm({ model, inputs, onSend }) {
   const example = JSON.stringify({ inputs: inputs.map(exampleTensor) });
   return html`
     <${Form} class="stack" onSubmit=${({ json }) => onSend({ body: jsonBlob(json) })}>
       <${Field} label="Tensors as JSON">
-        <textarea class="code" name="json" rows="6" defaultValue=${example} required />
+        <${DraftArea} class="code" model=${model} name="json" rows="6" initial=${example} />
       <//>
       <button class="primary">Send</button>
     <//>

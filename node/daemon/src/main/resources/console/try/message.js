@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// One message of a chat. An answer has its reasoning above it.
+// One message of a chat. An answer has its reasoning above it, and below it the notes on what is missing from it.
 import { html, useState } from "../ui/preact.js";
+import { Notices } from "../ui/widgets.js";
 import { Markdown } from "./markdown.js";
 
 /** Engines that do not separate the reasoning leave it in these tags. */
 const INLINE_REASONING = /^\s*<think>(.*?)(?:<\/think>|$)(.*)$/s;
 
-export function Message({ role, content, reasoning = "" }) {
+export function Message({ role, content, reasoning = "", notes = [], growing = false }) {
   const [copied, setCopied] = useState(false);
   if (role === "user")
     return html`
@@ -27,6 +28,7 @@ export function Message({ role, content, reasoning = "" }) {
         `
       }
       <${Markdown} text=${answer.trim() || "…"} />
+      <${Notices} texts=${growing ? [] : notes} />
       ${
         answer.trim() &&
         navigator.clipboard &&

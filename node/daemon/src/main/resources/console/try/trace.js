@@ -16,12 +16,23 @@ export async function traced(model, bytes, send) {
   const sentAt = Date.now();
   const start = performance.now();
   const answer = await send();
-  return { ...answer, ...explained, sentAt, elapsedMicros: (performance.now() - start) * 1000 };
+  return { ...answer, ...explained, asked: model, sentAt, elapsedMicros: (performance.now() - start) * 1000 };
+}
+
+export const isFallback = ({ answeredBy, explanation }) =>
+  explanation?.fallbacks?.some(({ model }) => model === answeredBy.model);
+
+/** Names the model that answered, with its version or its weights. */
+export function describeAnswerer(trace) {
+  const { model, version, weights } = trace.answeredBy;
+  const parts = [model, weights ? `with the weights ${weights}` : version && `version ${version}`];
+  return model && parts.filter(Boolean).join(" ") + (isFallback(trace) ? `, as the fallback for ${trace.asked}` : "");
 }
 
 export function Trace({ trace, mesh }) {
-  const { path, timing, explanation, explainError, sentAt, elapsedMicros } = trace;
-  const differs = explanation && path.length > 0 && chosenHolder(explanation)?.name !== path.at(-1);
+  const { path, timing, requestId, explanation, explainError, sentAt, elapsedMicros } = trace;
+  const differs =
+    explanation && path.length > 0 && !isFallback(trace) && chosenHolder(explanation)?.name !== path.at(-1);
   const role = (i) => (i === path.length - 1 ? "ran the model" : i === 0 ? "entry node" : "forwarded");
   return html`
     <section class="card" aria-label="Path">
@@ -47,6 +58,9 @@ export function Trace({ trace, mesh }) {
           `,
         )}
       </ol>
+      <p class="muted">
+        ${trace.answeredBy.model && `Answered by ${describeAnswerer(trace)}. `}${requestId && `Request id: ${requestId}`}
+      </p>
       <${Timing} timing=${timing} elapsedMicros=${elapsedMicros} />
       ${
         explanation &&

@@ -1,20 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // The "Try it" view: picks the form that fits a model, and sends a real request.
-import { describeModel, infer, listModels } from "../api/inference.js";
+import { describeModel, embed, infer, listModels } from "../api/inference.js";
 import { Heading, Polled } from "../ui/page.js";
-import { html } from "../ui/preact.js";
+import { html, useLayoutEffect, useState } from "../ui/preact.js";
 import { useAction, usePoll } from "../ui/requests.js";
-import { navigate } from "../ui/route.js";
+import { link, navigate } from "../ui/route.js";
 import { Choice, NoModels, Problem } from "../ui/widgets.js";
 import { Answer } from "./answer.js";
 import { Chat } from "./chat.js";
 import { formFor } from "./forms.js";
+import { chattedModels } from "./saved-chats.js";
 import { Trace, traced } from "./trace.js";
+
+const ONE_TEXT = [{ name: "text", datatype: "BYTES" }];
 
 export function TryView({ mesh, parameters }) {
   const names = usePoll(listModels);
-  function show(models) {
-    const model = parameters.model ?? [...models.keys()][0];
+  const served = names.data ?? new Map();
+  // A model that has gone stays in the list for the sake of its chats.
+  const all = [...new Set([...served.keys(), ...chattedModels(), parameters.model])].filter(Boolean);
+  const model = parameters.model ?? all[0];
+  // The first model goes into the URL, so that a change of the list does not replace it.
+  useLayoutEffect(() => {
+    if (names.data && model && !parameters.model) location.replace(link("try", { model }));
+  }, [Boolean(names.data), model, parameters.model]);
+  function show() {
     if (!model)
       return html`
         <${NoModels} />
@@ -23,12 +33,12 @@ export function TryView({ mesh, parameters }) {
       <div class="controls">
         <${Choice}
           label="Model"
-          options=${models.has(model) ? [...models] : [...models, model]}
+          options=${all.map((name) => [name, served.get(name)?.shown ?? `${name} (not served)`])}
           value=${model}
           onChoose=${(name) => navigate("try", { model: name })}
         />
       </div>
-      <${ModelTrial} key=${model} model=${model} mesh=${mesh.data} />
+      <${ModelTrial} key=${model} model=${model} listed=${served.get(model)} mesh=${mesh.data} />
     `;
   }
   return html`
@@ -37,27 +47,53 @@ export function TryView({ mesh, parameters }) {
   `;
 }
 
-function ModelTrial({ model, mesh }) {
+function ModelTrial({ model, listed, mesh }) {
   const metadata = usePoll(() => describeModel(model));
-  // The models of engines declare no tensors.
-  const show = ({ inputs }) => html`
-    <${inputs?.length ? Inference : Chat} model=${model} inputs=${inputs} mesh=${mesh} />
-  `;
+  const [chosen, setChosen] = useState(listed?.task);
+  function show({ inputs }) {
+    if (inputs?.length)
+      return html`
+        <${Inference} model=${model} inputs=${inputs} mesh=${mesh} send=${({ body }) => infer(model, body)} />
+      `;
+    // The models of engines declare no tensors, and some engines do not tell their task.
+    const task = listed?.task ?? chosen ?? "chat";
+    return html`
+      ${
+        listed &&
+        !listed.task &&
+        html`
+          <div class="controls">
+            <${Choice} label="Task" options=${["chat", "embeddings"]} value=${task} onChoose=${setChosen} />
+          </div>
+        `
+      }
+      ${
+        task === "embeddings"
+          ? html`
+              <${Inference} model=${model} inputs=${ONE_TEXT} mesh=${mesh} send=${({ texts }) => embed(model, texts)} />
+            `
+          : html`
+              <${Chat} model=${model} mesh=${mesh} />
+            `
+      }
+    `;
+  }
+  const onlyChats = metadata.error && chattedModels().includes(model) ? {} : undefined;
   return html`
-    <${Polled} poll=${metadata} show=${show} />
+    <${Polled} poll=${{ ...metadata, data: metadata.data ?? onlyChats }} show=${show} />
   `;
 }
 
-function Inference({ model, inputs, mesh }) {
+function Inference({ model, inputs, mesh, send }) {
   const { run, busy, data, error } = useAction(async (request) => ({
     request,
-    ...(await traced(model, request.body.size, () => infer(model, request.body))),
+    ...(await traced(model, request.body.size, () => send(request))),
   }));
   return html`
     <div class="halves">
       <section class="card">
         <h2>Request</h2>
-        <${formFor(inputs)} inputs=${inputs} onSend=${run} />
+        <${formFor(inputs)} model=${model} inputs=${inputs} onSend=${run} />
       </section>
       <section class="card" aria-label="Answer" aria-live="polite">
         <h2>Answer</h2>

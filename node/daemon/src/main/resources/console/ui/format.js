@@ -9,6 +9,14 @@ export const percent = (share) => `${Math.round(share * 100)}%`;
 export const count = (amount, noun) => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
 export const dateTime = (millis) =>
   new Date(millis).toLocaleString([], { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" });
+export const whole = (amount) => amount.toLocaleString("en");
+
+/** Rewrites the UTC times in a node's sentence in the browser's time zone. */
+export const localTimes = (text) =>
+  text.replace(/(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?(?:Z| UTC)/g, (_, day, time) =>
+    dateTime(Date.parse(`${day}T${time}Z`)),
+  );
+
 export const shortId = (id) => id.slice(0, 8);
 export const sum = (items, valueOf) => items.reduce((total, item, i) => total + valueOf(item, i), 0);
 

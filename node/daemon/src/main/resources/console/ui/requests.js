@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Hooks that hold the state of requests.
 import { useKeys } from "../keys/store.js";
-import { useLayoutEffect, useState } from "./preact.js";
+import { useLayoutEffect, useRef, useState } from "./preact.js";
 
 const POLL_MILLIS = 2000;
 
@@ -43,21 +43,26 @@ export function usePoll(load, query, periodMillis = POLL_MILLIS) {
       stopped = true;
       clearTimeout(timer);
     };
-  }, [...subject, round]);
+  }, [...subject, round, periodMillis]);
   return { ...state, refresh: () => setRound((count) => count + 1) };
 }
 
-/** Returns `{run, busy, data, error}` for work that the user starts. `run` ignores calls while it is busy. */
+/** Returns `{run, clear, busy, data, error}` for work that the user starts. `run` ignores calls while it is busy. */
 export function useAction(work) {
   const [state, setState] = useState({});
+  // A double click comes before the next rendering.
+  const running = useRef(false);
   async function run(...parameters) {
-    if (state.busy) return;
+    if (running.current) return;
+    running.current = true;
     setState({ busy: true });
     try {
       setState({ data: await work(...parameters) });
     } catch (error) {
       setState({ error });
+    } finally {
+      running.current = false;
     }
   }
-  return { ...state, run };
+  return { ...state, run, clear: () => setState({}) };
 }

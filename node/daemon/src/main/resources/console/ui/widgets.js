@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Small components that several views share.
-import { percent } from "./format.js";
+import { localTimes, percent } from "./format.js";
 import { html, useRef, useState } from "./preact.js";
 import { link } from "./route.js";
 
@@ -106,7 +106,7 @@ export const WithCode = ({ text }) =>
       ? html`
           <code>${part}</code>
         `
-      : part,
+      : localTimes(part),
   );
 
 export const Notices = ({ texts, tone = "warn" }) =>

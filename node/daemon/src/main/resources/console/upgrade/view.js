@@ -47,11 +47,51 @@ function plan({ step, step_version }, fields) {
   return read("admin/v1/policy/plan", { json: { yaml: JSON.stringify(document) } });
 }
 
+/** The change that `rhizome upgrade finish` makes. */
+const FINISH_MARK = {
+  kind: "Revoked",
+  name: `release6${"a".repeat(44)}`,
+  expected: 0,
+  body: '{"name":"release-0.6","reason":"the upgrade is finished"}',
+  yaml: "name: release-0.6\nreason: the upgrade is finished\n",
+};
+
+async function planFinish() {
+  const [{ mesh, version }, { finish, finish_obstacle }] = await Promise.all([
+    read("admin/v1/policy/status"),
+    read("admin/v1/upgrade"),
+  ]);
+  if (finish === "BLOCKED") throw new Error(`The upgrade cannot be finished yet: ${finish_obstacle}`);
+  const warnings = ["No node can go back to release 0.6 afterwards. This cannot be undone."];
+  return { mesh, basis: version, changes: finish === "DUE" ? [FINISH_MARK] : [], warnings };
+}
+
+function Finish({ finish, finish_obstacle }) {
+  const text = {
+    DUE: "Every node has left release 0.6. The mesh still writes its formats, so that it can go back.",
+    BLOCKED: `It cannot be finished yet: ${finish_obstacle}`,
+  }[finish];
+  if (!text) return null;
+  return html`
+    <section class="card" aria-label="Finish">
+      <h2>The upgrade from release 0.6</h2>
+      <p><${WithCode} text=${text} /></p>
+      ${
+        finish === "DUE" &&
+        html`
+          <${PlanButton} text="Finish the upgrade" makePlan=${planFinish} />
+          <${OperatorHint} task="finish it" />
+        `
+      }
+    </section>
+  `;
+}
+
 function showUpgrade(upgrade) {
   const { phase, version, wave, waves, waiting_for, nodes, policy_version } = upgrade;
   if (phase === "NONE")
     return html`
-      <p class="card empty">There is no upgrade. An operator starts one with “rhizome upgrade PACKAGE”.</p>
+      <p class="card empty">No upgrade is running. An operator starts one with “rhizome upgrade PACKAGE”.</p>
     `;
   const done = nodes.filter(({ stage }) => stage === "DONE" || stage === "PROVING").length;
   const stop = () => plan(upgrade, { verdict: "stop" });
@@ -96,5 +136,6 @@ export function UpgradeView() {
   return html`
     <${Heading} title="Upgrade" summary="A new release of Rhizome, node by node." poll=${poll} />
     <${Polled} poll=${poll} show=${showUpgrade} />
+    <${Finish} ...${poll.data} />
   `;
 }

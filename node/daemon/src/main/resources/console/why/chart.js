@@ -3,6 +3,7 @@
 import { count, duration, latency, roundStep, shortId, sum } from "../ui/format.js";
 import { html } from "../ui/preact.js";
 import { link } from "../ui/route.js";
+import { WithCode } from "../ui/widgets.js";
 
 const PARTS = [
   { name: "network", field: "network_micros" },
@@ -10,14 +11,6 @@ const PARTS = [
   { name: "queue", field: "queue_micros" },
   { name: "run", field: "service_micros" },
 ];
-
-const REFUSALS = {
-  NO_HOLDER: "No node has the model loaded.",
-  HOLDERS_EXHAUSTED: "No holder is healthy and reachable.",
-  OVERLOADED: "Every holder is overloaded.",
-  FORBIDDEN: "Policy excludes every holder.",
-  HOP_LIMIT: "The request has no hops left.",
-};
 
 const MAX_TICKS = 5;
 
@@ -47,16 +40,22 @@ function largestLoss(holder, chosen) {
 
 function comparison(chosen, others) {
   const next = others.find((holder) => !holder.excluded);
-  if (!next) return others.length ? "Every other holder is excluded." : "No other node holds the model.";
+  if (!next) return others.length ? "Every other holder is excluded." : "No other node serves the model now.";
   const lead = total(next) - total(chosen);
   return lead > 0
     ? `The next best, ${next.name}, would take ${latency(lead)} longer, mostly in ${largestLoss(next, chosen)} time.`
     : `The estimate for ${next.name} is no higher, but the router does not decide by this estimate alone.`;
 }
 
+function outcomeOf(chosen, fallback) {
+  if (fallback) return `The request would fall back to ${fallback.model}, ${fallback.verdict}`;
+  return chosen ? `The router chooses ${chosen.name}` : "The request would be refused";
+}
+
 /** `mesh` is optional and supplies the names of sites and of the relay. */
 export function DecisionChart({ explanation, mesh }) {
-  const { holders, changes, refusal, relay, router, model, version } = explanation;
+  const { holders, changes, refusal_reason, relay, router, model, version, fallbacks = [] } = explanation;
+  const fallback = fallbacks.find((each) => each.chosen);
   const chosen = chosenHolder(explanation);
   const others = holders
     .filter((holder) => holder !== chosen)
@@ -76,8 +75,15 @@ export function DecisionChart({ explanation, mesh }) {
   return html`
     <section class="card decision" aria-label="Routing decision">
       <div>
-        <h2>${chosen ? `The router chooses ${chosen.name}` : "The request would be refused"}</h2>
-        <p class="muted">${chosen ? comparison(chosen, others) : (REFUSALS[refusal] ?? refusal)}</p>
+        <h2>${outcomeOf(chosen, fallback)}</h2>
+        <p class="muted"><${WithCode} text=${chosen ? comparison(chosen, others) : `${model}: ${refusal_reason}`} /></p>
+        ${fallbacks
+          .filter((each) => each !== fallback)
+          .map(
+            (each) => html`
+              <p class="muted">Fallback ${each.model}: ${each.verdict}</p>
+            `,
+          )}
       </div>
       <p class="badges">
         <span class="badge muted">${model}${version > 0 && ` v${version}`}</span>
