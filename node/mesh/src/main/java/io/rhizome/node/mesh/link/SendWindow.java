@@ -35,8 +35,8 @@ final class SendWindow {
   private static final int PIECES = 4;
   private static final long MIN_BYTES = 2 * MIN_PIECE_BYTES;
 
-  /** A little more than TCP's first window. */
-  static final int FIRST_BYTES = PIECES * MIN_PIECE_BYTES;
+  /** The window until a rate is known: about TCP's first window, and 0.2 s at 512 kbit/s. */
+  static final int FIRST_BYTES = 3 * MIN_PIECE_BYTES;
 
   private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -47,6 +47,7 @@ final class SendWindow {
 
   private final Queue<Marker> markers = new ArrayDeque<>();
   private long windowBytes = FIRST_BYTES;
+  private boolean knowsRate;
 
   /** Positions in the stream of written bytes: its end, the last marker, and the last delivery. */
   private long written;
@@ -166,7 +167,8 @@ final class SendWindow {
           Math.max(nowNanos - before.acknowledgedNanos(), marker.sentNanos() - before.sentNanos());
       double rate = (marker.position() - before.position()) / (double) Math.max(1, tookNanos);
       fittingBytes = Math.max(fittingBytes, (long) (rate * (2 * minRttNanos + QUEUE_NANOS)));
-      windowBytes = Math.max(windowBytes, fittingBytes);
+      windowBytes = Math.max(knowsRate ? windowBytes : MIN_BYTES, fittingBytes);
+      knowsRate = true;
     }
   }
 }

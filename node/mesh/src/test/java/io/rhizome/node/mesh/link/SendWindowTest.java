@@ -111,14 +111,14 @@ final class SendWindowTest {
 
   @ParameterizedTest
   @CsvSource({"2", "100", "600"})
-  void isNeverBehindTheSlowStartOfTcp(long rttMillis) {
+  void keepsUpWithTheSlowStartOfTcp(long rttMillis) {
     setLink(10_000_000, rttMillis);
     Sender sender = startEndlessSender();
     long byTcp = 0;
     for (int round = 0; round < 7; round++) {
       run(rttMillis + 1);
       byTcp += 14_600L << round;
-      assertThat(sender.writtenBytes).as("round %d", round).isGreaterThan(byTcp);
+      assertThat(sender.writtenBytes).as("round %d", round).isGreaterThan(byTcp * 9 / 10);
     }
   }
 
@@ -134,6 +134,17 @@ final class SendWindowTest {
 
     assertThat(run(100_000)).isGreaterThan(0.95);
     assertThat(longestQueueMillis).isLessThan(900);
+  }
+
+  @Test
+  void keepsTheQueueOfAThinLinkShortFromTheStart() {
+    setLink(512, 20);
+    startEndlessSender();
+
+    run(500);
+    assertThat(longestQueueMillis).isLessThan(250);
+    run(2_000);
+    assertThat(longestQueueMillis).isLessThan(200);
   }
 
   @Test
