@@ -8,6 +8,7 @@ import io.rhizome.storm.activities.Certificates;
 import io.rhizome.storm.activities.Chats;
 import io.rhizome.storm.activities.Downloads;
 import io.rhizome.storm.activities.Events;
+import io.rhizome.storm.activities.Fallbacks;
 import io.rhizome.storm.activities.Logs;
 import io.rhizome.storm.activities.Members;
 import io.rhizome.storm.activities.OllamaCopies;
@@ -51,7 +52,8 @@ import java.util.function.Function;
  */
 public final class Storm implements Scenario {
   /** Half of the seeds add each of these activities. {@code --activities default} adds none. */
-  private static final List<String> OPTIONAL = List.of("bundles", "addresses", "ollama");
+  private static final List<String> OPTIONAL =
+      List.of("bundles", "addresses", "ollama", "fallbacks");
 
   /** A single node has no use for these activities. */
   private static final List<String> NEED_A_PEER =
@@ -87,6 +89,7 @@ public final class Storm implements Scenario {
     all.put("addresses", Addresses::new);
     all.put("ollama", OllamaCopies::new);
     all.put("replacements", Replacements::new);
+    all.put("fallbacks", Fallbacks::new);
     return all;
   }
 
