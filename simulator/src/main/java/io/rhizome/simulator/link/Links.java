@@ -5,6 +5,7 @@ import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -109,8 +110,16 @@ public final class Links implements Carrier {
     /** The position in {@link Links#crossing}; -1 before and after. */
     int position = -1;
 
-    /** The time at which the last byte leaves the sender. */
+    /**
+     * The time at which the last byte leaves the sender. A downlink holds the sender back, as TCP
+     * does, so this is far away while the message waits for one.
+     */
     long sentNanos;
+
+    long delayNanos;
+
+    /** The link's time for a byte when the message started. */
+    double linkNanosPerByte;
 
     /** The arrival of the first byte; far away while the message waits for the downlink. */
     long firstNanos = Long.MAX_VALUE;
@@ -166,9 +175,11 @@ public final class Links implements Carrier {
     begin(new Order(message, message.site(), to, senderRuns, true, arrive));
   }
 
-  /** Sends a message without a connection, so that a cut loses it for good. */
-  public void sendPacket(Message message, int to, BooleanSupplier senderRuns, Runnable arrive) {
-    begin(new Order(message, message.site(), to, senderRuns, false, arrive));
+  /**
+   * Sends a message without a connection, so that a cut or a crash at either end loses it for good.
+   */
+  public void sendPacket(Message message, int to, BooleanSupplier endsRun, Runnable arrive) {
+    begin(new Order(message, message.site(), to, endsRun, false, arrive));
   }
 
   private void begin(Order order) {
@@ -295,20 +306,23 @@ public final class Links implements Carrier {
     int from = transit.order.from();
     int to = transit.order.to();
     double uplinkNanos = transit.bytes * wiring.uplinkNanosPerByte(from);
-    double linkNanos = transit.bytes * linkNanosPerByte(from, to);
+    transit.linkNanosPerByte = linkNanosPerByte(from, to);
+    double linkNanos = transit.bytes * transit.linkNanosPerByte;
     transit.sentNanos = ports[from].uplink.occupy(now(), transit.number, uplinkNanos);
     if (linkNanos > 0) {
       long passedNanos = direction(from, to).occupy(now(), transit.number, linkNanos);
       transit.sentNanos = Math.max(transit.sentNanos, passedNanos);
     }
-    long delayNanos = drawDelay(from, to);
-    transit.lastNanos = transit.sentNanos + delayNanos;
+    transit.delayNanos = drawDelay(from, to);
+    transit.lastNanos = transit.sentNanos + transit.delayNanos;
     transit.position = crossing.size();
     crossing.add(transit);
-    if (wiring.downlinkNanosPerByte(to) > 0) {
-      after(delayNanos, () -> awaitDownlink(transit));
+    double downlinkNanos = transit.bytes * wiring.downlinkNanosPerByte(to);
+    if (downlinkNanos > 0) {
+      transit.sentNanos = Math.max(transit.sentNanos, (long) (now() + downlinkNanos));
+      after(transit.delayNanos, () -> awaitDownlink(transit));
     } else {
-      transit.firstNanos = now() + delayNanos;
+      transit.firstNanos = now() + transit.delayNanos;
       events.at(transit.lastNanos, () -> deliver(transit));
     }
   }
@@ -330,6 +344,7 @@ public final class Links implements Carrier {
       endCrossing(transit);
       record(transit, DropReason.QUEUE_FULL);
     } else {
+      transit.sentNanos = Long.MAX_VALUE;
       port.incoming.add(transit);
       receiveWaiting(port);
     }
@@ -342,6 +357,7 @@ public final class Links implements Carrier {
       transit.firstNanos = now();
       transit.lastNanos =
           Math.max(transit.lastNanos, port.downlink.occupy(now(), transit.number, nanos));
+      transit.sentNanos = transit.lastNanos - transit.delayNanos;
       events.at(transit.lastNanos, () -> deliver(transit));
     }
     if (!port.incoming.isEmpty()) {
@@ -383,13 +399,30 @@ public final class Links implements Carrier {
     wiring.onCarried(order.from(), order.to(), order.message().kind(), bytes, transit.firstNanos);
   }
 
-  /** Loses the messages of links that are down, and those that a crashed sender has not sent. */
+  /**
+   * Loses the messages of links that are down, and those that a crashed sender has not sent. If a
+   * link's rate has changed, the rest of its message crosses at the new rate.
+   */
   public void onChange() {
+    List<Transit> unfinished = new ArrayList<>();
     for (Transit transit : List.copyOf(crossing)) {
-      DropReason reason = faultOf(transit.order, transit.sentNanos > now());
+      Order order = transit.order;
+      boolean atSender = transit.sentNanos > now();
+      DropReason reason = faultOf(order, atSender);
       if (reason != null) {
-        interrupt(transit, reason);
+        lose(transit, reason, interrupt(transit));
+      } else if (atSender
+          && transit.linkNanosPerByte != linkNanosPerByte(order.from(), order.to())) {
+        long restBytes = transit.bytes - interrupt(transit);
+        unfinished.add(
+            new Transit(transit.number, order, restBytes, transit.tries, transit.recorded));
       }
+    }
+    unfinished.sort(Comparator.comparingLong(transit -> -transit.number));
+    for (Transit rest : unfinished) {
+      Port port = ports[rest.order.from()];
+      port.outgoing.computeIfAbsent(rest.order.to(), first -> new ArrayDeque<>()).addFirst(rest);
+      port.outgoingCount++;
     }
     for (Port port : ports) {
       port.incoming.removeIf(transit -> transit.position < 0);
@@ -418,7 +451,8 @@ public final class Links implements Carrier {
     return atSender && !order.senderRuns().getAsBoolean() ? DropReason.CRASH : null;
   }
 
-  private void interrupt(Transit transit, DropReason reason) {
+  /** Takes a message off its link, and returns the bytes that have crossed. */
+  private long interrupt(Transit transit) {
     Order order = transit.order;
     long crossedBytes = 0;
     if (transit.firstNanos < now()) {
@@ -431,7 +465,7 @@ public final class Links implements Carrier {
     ports[order.from()].uplink.release(now(), transit.number);
     ports[order.to()].downlink.release(now(), transit.number);
     direction(order.from(), order.to()).release(now(), transit.number);
-    lose(transit, reason, crossedBytes);
+    return crossedBytes;
   }
 
   private void lose(Transit transit, DropReason reason, long crossedBytes) {

@@ -271,7 +271,7 @@ final class HopStation {
     links.sendPacket(
         message,
         next.number(),
-        this::isUp,
+        () -> isUp() && run.isUp(next),
         () ->
             network
                 .station(next)

@@ -196,7 +196,7 @@ public final class MeshRun {
     sites.forEach(site -> fault.sites().set(site.number()));
     others.forEach(site -> fault.others().set(site.number()));
     begin(fault);
-    return () -> wiring.end(fault);
+    return () -> end(fault);
   }
 
   /** True if the link between the sites of two nodes is up. */
@@ -206,6 +206,11 @@ public final class MeshRun {
 
   void begin(MeshWiring.Fault fault) {
     wiring.begin(fault);
+    onChange();
+  }
+
+  void end(MeshWiring.Fault fault) {
+    wiring.end(fault);
     onChange();
   }
 

@@ -85,7 +85,7 @@ final class MeshTimeline {
       return new Effect(run -> run.wiring.begin(delay), run -> run.wiring.end(delay));
     }
     MeshWiring.Fault fault = fault(field, step);
-    return new Effect(run -> run.begin(fault), run -> run.wiring.end(fault));
+    return new Effect(run -> run.begin(fault), run -> run.end(fault));
   }
 
   private MeshWiring.Fault fault(String field, MeshEvent step) {

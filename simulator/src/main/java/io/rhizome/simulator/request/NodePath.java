@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The nodes that a message passes, with both ends. A relay passes it on once it has all of it. */
 public record NodePath(Fabric fabric, List<NodeId> nodes) {
@@ -50,17 +51,21 @@ public record NodePath(Fabric fabric, List<NodeId> nodes) {
     RequestNode sender = fabric.node(nodes.get(position - 1));
     // The operating system of a node that has crashed still sends resets.
     BooleanSupplier senderRuns = sender.isRunning() ? sender::isRunning : () -> true;
+    // A node that restarts meanwhile has lost the start of the message.
+    RequestNode receiver = fabric.node(nodes.get(position));
+    Supplier<RequestNode> here =
+        receiver.isRunning() ? () -> receiver : () -> fabric.node(nodes.get(position));
     fabric
         .carrier()
         .send(
             message,
-            fabric.node(nodes.get(position)).site(),
+            receiver.site(),
             senderRuns,
-            () -> receive(position, message, arrive, refused));
+            () -> receive(here.get(), position, message, arrive, refused));
   }
 
-  private void receive(int position, Message message, Runnable arrive, Runnable refused) {
-    RequestNode here = fabric.node(nodes.get(position));
+  private void receive(
+      RequestNode here, int position, Message message, Runnable arrive, Runnable refused) {
     if (!here.isRunning()) {
       fabric.carrier().drop(message, DropReason.CRASH);
       if (fabric.node(nodes.get(0)).isRunning()) {
