@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a graph from a table of links, of contacts or of positions. */
@@ -43,6 +44,9 @@ final class GraphFile {
 
   /** These first rows tell whether the file has a header. */
   private static final int SAMPLED_ROWS = 1_000;
+
+  /** A mark that a slip of the finger leaves after a name, as in "madrid." */
+  private static final Pattern STRAY_END = Pattern.compile("[.,;:]$");
 
   private final Path file;
   private final TableCells cells;
@@ -261,7 +265,8 @@ final class GraphFile {
           "holds a separator, but spaces seem to divide the cells; save the file as CSV with a header");
     }
     // Single letters are left alone: a graph may well have the sites a and A.
-    String first = name.length() == 1 ? null : spellings.putIfAbsent(LatencyMatrix.key(name), name);
+    String bare = STRAY_END.matcher(name).replaceFirst("");
+    String first = spellings.putIfAbsent(bare.length() == 1 ? bare : LatencyMatrix.key(bare), name);
     if (first != null && !first.equals(name)) {
       throw cells.refusal(
           row,

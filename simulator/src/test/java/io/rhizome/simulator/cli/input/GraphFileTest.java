@@ -220,6 +220,7 @@ class GraphFileTest {
       a b~b c~a b | :3: the link between 'a' and 'b' appears twice, first in line 1
       left,right~a,b~b,c | :1: 'left' and 'right' appear in no other line
       source,target~madrid,paris~paris,MADRID | :3: target 'MADRID' is another spelling of 'madrid'
+      source,target~madrid,paris~rome,madrid. | :3: target 'madrid.' is another spelling of 'madrid'
       source,target~z\u00fcrich,paris~zu\u0308rich,rome | is another spelling of
       source,target,rtt_ms~a,b,inf | :2: rtt_ms 'inf' is not finite
       a,b,rtt_ms~a,b,5 | has no column 'source'
