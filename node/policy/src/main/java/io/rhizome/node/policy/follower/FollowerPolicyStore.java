@@ -215,6 +215,11 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
   }
 
+  /** Completes once all earlier calls have taken effect, and watchers have seen their states. */
+  public CompletionStage<Void> flush() {
+    return CompletableFuture.runAsync(() -> {}, this::post);
+  }
+
   /** Returns whether the own voter's log has led to a state that this node refuses to act on. */
   public boolean refusesOwnVoter() {
     OwnVoter voter = own;

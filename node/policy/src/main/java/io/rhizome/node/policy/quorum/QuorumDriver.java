@@ -159,7 +159,8 @@ final class QuorumDriver {
     boolean replaying = isReplaying();
     boolean awaitsVote = state.state() == State.JOINING && pollsLeft > 0;
     if (replayed.isDone() || !(replaying || awaitsVote)) {
-      replayed.complete(null);
+      // The follower may still be telling its watchers, or have yet to take its voter's role.
+      var unused = stores.follower().flush().thenRun(() -> replayed.complete(null));
       return;
     }
     var unused =

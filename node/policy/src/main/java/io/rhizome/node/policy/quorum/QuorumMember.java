@@ -122,8 +122,8 @@ public final class QuorumMember implements AutoCloseable {
   }
 
   /**
-   * Completes once {@link #store} shows all that this node's voter showed before the start, or the
-   * voter has failed. The copy of a voter that was killed lacks the last second.
+   * Completes once the watchers of {@link #store} have all that this node's voter showed before the
+   * start, or the voter has failed. The copy of a voter that was killed lacks the last second.
    */
   public CompletionStage<Void> replayed() {
     return driver.replayed();

@@ -37,6 +37,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Runs a node's {@link QuorumMember} in virtual time, on real files. */
 final class VirtualMember {
@@ -68,6 +69,16 @@ final class VirtualMember {
    * @param founder whether it may found policy, alone
    */
   VirtualMember(Path directory, boolean founder) throws IOException {
+    this(directory, founder, UnaryOperator.identity());
+  }
+
+  /**
+   * Starts a node whose follower may have a thread of its own.
+   *
+   * @param copyThread chooses that thread, given {@link #time}
+   */
+  VirtualMember(Path directory, boolean founder, UnaryOperator<VirtualScheduler> copyThread)
+      throws IOException {
     epochs =
         new Epochs(
             "mesh",
@@ -91,7 +102,7 @@ final class VirtualMember {
                 FREE),
             time.blocking(),
             time,
-            time,
+            copyThread.apply(time),
             time::nanoTime,
             time::nanoTime);
     member.start();

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyWatcher;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +65,26 @@ class VoterReplayTest {
     run.voter().ready.complete(null);
     run.time.pass(SOON);
     assertThat(firstServed).isCompletedWithValue(8L);
+  }
+
+  @Test
+  void servesOnlyOnceASlowWatcherHasItsLog() throws IOException {
+    VirtualScheduler copyThread = new VirtualScheduler();
+    VirtualMember restarted = new VirtualMember(directory, true, policyThread -> copyThread);
+    CompletableFuture<Void> serves = restarted.member.replayed().toCompletableFuture();
+    List<Boolean> servedDuringWatcher = new ArrayList<>();
+    Runnable slowWatcher =
+        () -> {
+          restarted.time.pass(SOON);
+          servedDuringWatcher.add(serves.isDone());
+        };
+    var unused = restarted.member.store().watch(7, PolicyWatcher.onChange(slowWatcher));
+
+    restarted.time.pass(SOON);
+    copyThread.pass(SOON);
+
+    assertThat(servedDuringWatcher).containsExactly(false);
+    assertThat(serves).isCompleted();
   }
 
   @Test
