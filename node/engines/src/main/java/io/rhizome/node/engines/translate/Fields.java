@@ -32,9 +32,13 @@ public final class Fields {
 
   private static final int BYTES_PER_BYTE = 4;
 
-  /** The fields by which clients ask for a ranker's logits. The first does so if it is true. */
+  /**
+   * The fields by which clients ask for a ranker's logits. The first does so if it is true, and the
+   * others if they are false. None may reach an engine: one answer with logits would change how the
+   * node reads the scores for all later clients.
+   */
   public static final List<String> SCALE_FIELDS =
-      List.of(ScoreScale.RAW_SCORES, "normalize", "use_activation");
+      List.of(ScoreScale.RAW_SCORES, "normalize", "use_activation", "activation", "softmax");
 
   private Fields() {}
 
@@ -56,11 +60,10 @@ public final class Fields {
       try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
         for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
           tokens++;
-          dimensions |=
-              token.isScalarValue()
-                  && token != JsonToken.VALUE_NULL
-                  && "dimensions".equals(parser.currentName());
-          scale |= token.isBoolean() && SCALE_FIELDS.contains(String.valueOf(parser.currentName()));
+          boolean isGiven = token.isScalarValue() && token != JsonToken.VALUE_NULL;
+          dimensions |= isGiven && "dimensions".equals(parser.currentName());
+          // Engines in Python also take 0 and "false" for false.
+          scale |= isGiven && SCALE_FIELDS.contains(String.valueOf(parser.currentName()));
           if (token.isBoolean() && "truncate".equalsIgnoreCase(parser.currentName())) {
             truncate = token == JsonToken.VALUE_TRUE;
           }
