@@ -83,7 +83,7 @@ record BenchText(PrintWriter out) {
           case SATURATED -> "stopped because more users only made the answers slower";
           case FAILURES -> "stopped because requests failed";
           case YIELDED ->
-              "stopped because real requests were rejected or came too late; try again when the mesh is less busy";
+              "stopped because real requests were rejected, came too late or fell back; try again when the mesh is less busy";
           case MAX_USERS -> "stopped at --max-users";
           case MAX_TIME -> "stopped at --max-time";
           default -> "stopped";

@@ -178,7 +178,11 @@ public final class Benches {
     Supplier<CompletableFuture<Report>> watched = watch(owners);
     OtherClients others =
         new OtherClients(
-            ownName, watched.get().get(SET_UP_SECONDS, TimeUnit.SECONDS), watched, runtime.nanos());
+            ownName,
+            ingress::ownName,
+            watched.get().get(SET_UP_SECONDS, TimeUnit.SECONDS),
+            watched,
+            runtime.nanos());
     IngressTarget target =
         new IngressTarget(
             ingress,

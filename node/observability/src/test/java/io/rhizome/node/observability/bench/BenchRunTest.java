@@ -55,6 +55,7 @@ class BenchRunTest {
     OtherClients others =
         new OtherClients(
             "m",
+            name -> name.equals("alias") ? "m" : name,
             reportsAt.apply(0L),
             () -> CompletableFuture.completedFuture(reportsAt.apply(nowNanos)),
             0);
@@ -98,6 +99,21 @@ class BenchRunTest {
     assertThat(run(ENGINE).getEnd()).isEqualTo(BenchResult.End.YIELDED);
     assertThat(nowNanos).isLessThan(7_000 * MILLI);
     assertThat(cancelled).isEqualTo(2);
+  }
+
+  @Test
+  void yieldsOnceMoreRealRequestsFallBackFromTheModel() throws Exception {
+    reportsAt =
+        nanos ->
+            Report.newBuilder()
+                .addModels(
+                    ModelReport.newBuilder()
+                        .setModel("small")
+                        .putInPlaceOf("alias", nanos > 4_000 * MILLI ? 2 : 1))
+                .build();
+
+    assertThat(run(ENGINE).getEnd()).isEqualTo(BenchResult.End.YIELDED);
+    assertThat(nowNanos).isBetween(4_000 * MILLI, 7_000 * MILLI);
   }
 
   @Test
