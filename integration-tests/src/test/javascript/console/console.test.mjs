@@ -596,6 +596,16 @@ test("the Overview sums the use of keys and tenants, and offers it as CSV", asyn
   await sees(/acme\s*1,236\s*6\s*1,500/, card.getByRole("row"));
 });
 
+test("the id of a request leads to its path and its times", async () => {
+  await open();
+  await sendImage();
+  const [id] = (await region("Path").innerText()).match(/req_\w+/);
+  await follow("Overview");
+  await page.getByLabel("Request id").fill(id);
+  await page.keyboard.press("Enter");
+  await sees(new RegExp(`${id}.*digits.*queue \\d.*node-2: answered`), region("Slow and failed requests"));
+});
+
 test("merges histograms to the percentile that the node computes", async () => {
   const { percentile } = await import("../../../../../node/daemon/src/main/resources/console/history/series.js");
   const { reports, total } = JSON.parse(OUTAGE)["admin/v1/reports"];

@@ -6,6 +6,7 @@ import { Graphs } from "../history/graphs.js";
 import { Outages } from "../history/outages.js";
 import { readHistory } from "../history/queries.js";
 import { ScopeControls, scopeOf } from "../history/scope.js";
+import { SlowRequests } from "../history/slow-requests.js";
 import { Totals } from "../history/totals.js";
 import { Use } from "../history/use.js";
 import { Heading, Polled } from "../ui/page.js";
@@ -44,6 +45,12 @@ export function OverviewView({ mesh, problems, parameters }) {
     </div>
     <${Totals} answer=${answer} />
     <${Use} scope=${scopeOf(parameters)} />
+    ${
+      mesh.data &&
+      html`
+        <${SlowRequests} mesh=${mesh.data} scope=${scopeOf(parameters)} />
+      `
+    }
     <section class="card">
       <div class="row spread">
         <h2>Latest events</h2>
