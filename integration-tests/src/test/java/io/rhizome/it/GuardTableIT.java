@@ -274,7 +274,7 @@ final class GuardTableIT {
             WayIn.restJob("batch line", CHAT, batchLine("/v1/chat/completions", CHAT_BODY)))
         .forEach(way -> rows.add(new Row(way, OF_ENGINES)));
     rows.add(
-        new Row(toEngine("/api/embeddings", "", prompt), OF_ENGINES)
+        new Row(toEngine("/api/embeddings", "", input.replace("input", "prompt")), OF_ENGINES)
             .except(Guard.TOKEN_METRICS, "Ollama reports no counts on this older route"));
     rows.add(
         new Row(toEngine("/api/show", "", "{\"model\":\"chat\"}"), OF_ENGINES)
