@@ -16,6 +16,8 @@ import int8
 import numpy
 import onnx
 import onnxruntime
+import text_image_models
+import tokenizers
 import torch
 import transformer_models
 import transformers
@@ -119,6 +121,15 @@ class NetworksTest(unittest.TestCase):
             given = run(job.onnx_file, {"input_ids": tokens, "pixel_values": images})
             unit = given / numpy.linalg.norm(given, axis=1, keepdims=True)
             numpy.testing.assert_allclose(unit, vectors.detach(), atol=1e-5)
+
+    def test_the_tokenizer_of_siglip_drops_all_punctuation(self) -> None:
+        job = self.new_job(self.folder)
+        tokenizers.Tokenizer(tokenizers.models.BPE()).save(str(job.source / "tokenizer.json"))
+
+        text_image_models.save_tokenizer(job, mock.Mock(spec=["save_pretrained", "remove_punctuation"]))
+
+        saved = tokenizers.Tokenizer.from_file(str(job.folder / "tokenizer.json"))
+        self.assertEqual(saved.normalizer.normalize_str(f"24/7 <b>{string.punctuation}"), "247 b")
 
     def test_a_program_that_names_a_gpu_is_converted(self) -> None:
         model, example, saved = nn.Linear(4, 3).eval(), torch.randn(2, 4), io.BytesIO()

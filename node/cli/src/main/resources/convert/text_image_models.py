@@ -5,6 +5,7 @@ The file takes tokens and pixels. It runs only the encoder of texts if the image
 encoder of images otherwise. TextImageEmbedding.java fills the other input with a placeholder.
 """
 
+import json
 import shutil
 from pathlib import Path
 from typing import Any
@@ -72,7 +73,12 @@ def save_tokenizer(job: Job, tokenizer: Any) -> None:
         return
     if not (job.source / name).exists():
         raise UnsupportedError(f"it has no {name}; copy that file from the original model into the folder")
-    shutil.copyfile(job.source / name, job.folder / name)
+    saved = json.loads((job.source / name).read_bytes())
+    # The library drops all ASCII punctuation, but the published file keeps "/", "<" and ">".
+    drop = {"type": "Replace", "pattern": {"Regex": r"[!-/:-@\[-`{-~]"}, "content": ""}
+    if hasattr(tokenizer, "remove_punctuation"):
+        saved["normalizer"] = {"type": "Sequence", "normalizers": [drop, *filter(None, [saved.get("normalizer")])]}
+    job.write_json(name, saved)
 
 
 def export(job: Job, encoder: Any, projection: Any, name: str, example: Any, is_fixed: bool = True) -> Job:
