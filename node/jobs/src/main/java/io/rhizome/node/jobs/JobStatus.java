@@ -72,7 +72,7 @@ public record JobStatus(
     int number = 0;
     for (SliceState state : slices) {
       int count = job.slice(number++).count();
-      failed += state.failed();
+      failed += state.phase() == SliceState.Phase.DONE ? state.failed() : 0;
       done += state.phase() == SliceState.Phase.DONE ? count : 0;
       running += state.phase() == SliceState.Phase.CLAIMED ? count : 0;
       reruns += count * Math.max(0, state.attempts() - 1);

@@ -9,7 +9,8 @@ import java.nio.charset.StandardCharsets;
  *
  * @param claimant the requesting node
  * @param beat the expected {@link SliceState#beat}
- * @param failed the number of failed items; only for {@code FINISH}
+ * @param failed the number of failed items for {@code FINISH}, and the {@link SliceState#stepEnd}
+ *     for {@code RENEW}
  */
 public record SliceChange(Kind kind, String claimant, long beat, int failed) {
   /** The requested transition. */
@@ -47,7 +48,12 @@ public record SliceChange(Kind kind, String claimant, long beat, int failed) {
   }
 
   public static SliceChange renew(SliceState claimed) {
-    return new SliceChange(Kind.RENEW, claimed.owner(), claimed.beat(), 0);
+    return renew(claimed, claimed.stepEnd());
+  }
+
+  /** Renews a claim, and sets its {@link SliceState#stepEnd}. */
+  public static SliceChange renew(SliceState claimed, int stepEnd) {
+    return new SliceChange(Kind.RENEW, claimed.owner(), claimed.beat(), stepEnd);
   }
 
   public static SliceChange release(SliceState claimed) {

@@ -25,7 +25,8 @@ import java.util.Optional;
  * @param owner the last claimant; empty for none
  * @param beat incremented by every change
  * @param attempts the number of claims that were not released
- * @param failed the number of failed items, once the slice is done
+ * @param failed the number of failed items, once the slice is done; until then, its {@link
+ *     #stepEnd}
  */
 public record SliceState(Phase phase, String owner, long beat, int attempts, int failed) {
   /** The state of a slice that was never claimed. */
@@ -61,6 +62,15 @@ public record SliceState(Phase phase, String owner, long beat, int attempts, int
     }
   }
 
+  /**
+   * Returns the number of the first item after the step that an owner last began in its search for
+   * an item that crashes nodes. It outlives the claim. It is 0 if there is no such step, and always
+   * in a job without blocks.
+   */
+  public int stepEnd() {
+    return phase == Phase.DONE ? 0 : failed;
+  }
+
   /** Returns the state after a change, or empty if the change is stale. */
   public Optional<SliceState> after(SliceChange change) {
     if (beat != change.beat()) {
@@ -72,9 +82,10 @@ public record SliceState(Phase phase, String owner, long beat, int attempts, int
       case CLAIM ->
           when(
               phase != Phase.DONE,
-              new SliceState(Phase.CLAIMED, change.claimant(), next, attempts + 1, 0));
-      case RENEW -> when(held, new SliceState(Phase.CLAIMED, owner, next, attempts, 0));
-      case RELEASE -> when(held, new SliceState(Phase.OPEN, "", next, attempts - 1, 0));
+              new SliceState(Phase.CLAIMED, change.claimant(), next, attempts + 1, stepEnd()));
+      case RENEW ->
+          when(held, new SliceState(Phase.CLAIMED, owner, next, attempts, change.failed()));
+      case RELEASE -> when(held, new SliceState(Phase.OPEN, "", next, attempts - 1, stepEnd()));
       case FINISH -> when(held, new SliceState(Phase.DONE, owner, next, attempts, change.failed()));
       case RETRY -> when(phase == Phase.DONE, new SliceState(Phase.OPEN, "", next, 0, 0));
     };

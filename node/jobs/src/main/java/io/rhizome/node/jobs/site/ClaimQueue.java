@@ -85,8 +85,13 @@ final class ClaimQueue {
   /** The reason and duration of a job's backoff. */
   private record Pause(String why, long untilNanos, long lengthNanos) {}
 
-  /** A slice that this node has claimed. */
-  record Claim(JournalEntry entry, Slice slice, SliceState state, Set<String> pool) {}
+  /**
+   * A slice that this node has claimed.
+   *
+   * @param followsLoss true if the claim before this one was lost, not released
+   */
+  record Claim(
+      JournalEntry entry, Slice slice, SliceState state, Set<String> pool, boolean followsLoss) {}
 
   ClaimQueue(
       String self, OpenJobs jobs, StartConditions conditions, Market market, long leaseNanos) {
@@ -114,8 +119,10 @@ final class ClaimQueue {
         }
       }
       if (mine.isPresent()) {
+        boolean followsLoss = candidate.state().phase() == SliceState.Phase.CLAIMED;
         return Optional.of(
-            new Claim(candidate.entry(), candidate.slice(), mine.get(), candidate.pool()));
+            new Claim(
+                candidate.entry(), candidate.slice(), mine.get(), candidate.pool(), followsLoss));
       }
       rejected = candidate.slice().job();
     }

@@ -12,6 +12,7 @@ import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.block.Block;
 import io.rhizome.node.jobs.block.BlockPace;
+import io.rhizome.node.jobs.block.CrashSearch;
 import io.rhizome.node.jobs.block.ResultBuffer;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.journal.SliceItems;
@@ -37,11 +38,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A block that fails runs again in smaller parts, so only an item that runs alone can fail.
  *
- * <p>If nodes crashed repeatedly while running the slice, its items run one by one, and the item
- * that causes the crashes fails. An item also fails after an engine has failed on it {@value
- * #MAX_FAULTS} times, unless the engine seems to fail on everything (see {@link ItemFaults}). Its
- * last attempt runs alone, so that an item that crashes the engine does not fail the items beside
- * it. Not thread-safe.
+ * <p>If nodes crashed repeatedly while running the slice, it runs in the steps of a {@link
+ * CrashSearch}, and the item that causes the crashes fails. An item also fails after an engine has
+ * failed on it {@value #MAX_FAULTS} times, unless the engine seems to fail on everything (see
+ * {@link ItemFaults}). Its last attempt runs alone, so that an item that crashes the engine does
+ * not fail the items beside it. Not thread-safe.
  */
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -58,8 +59,8 @@ final class SliceRun {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** The numbers of lost claims after which items run one by one, and after which one fails. */
-  static final int ONE_BY_ONE_CLAIMS = 3;
+  /** The numbers of lost claims after which a slice runs in steps, and an item may fail. */
+  static final int SEARCH_CLAIMS = 3;
 
   static final int MAX_CLAIMS = 5;
 
@@ -77,13 +78,19 @@ final class SliceRun {
   private final JournalEntry entry;
   private final Slice slice;
   private final JobVectors vectors;
-  private final boolean oneByOne;
+  private final boolean followsLoss;
   private final ResultBuffer results;
 
   /** The blocks that start next. */
   private final Deque<Block> ready = new ArrayDeque<>();
 
   private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
+
+  /** Null unless the slice runs in steps. */
+  private @Nullable CrashSearch search;
+
+  /** All items before this one have a result. */
+  private int completeUntil;
 
   private SliceState state;
   private long renewedNanos = System.nanoTime();
@@ -119,7 +126,8 @@ final class SliceRun {
     this.vectors = context.answers().vectorsOf(store, entry.job());
     this.results = context.answers().bufferOf(store, slice);
     this.state = claim.state();
-    this.oneByOne = state.attempts() > ONE_BY_ONE_CLAIMS;
+    this.followsLoss = claim.followsLoss();
+    this.completeUntil = slice.first();
   }
 
   /** Runs the slice. Returns why some items must wait, or empty if all have a result. */
@@ -135,8 +143,12 @@ final class SliceRun {
     if (state.attempts() > 1 || state.beat() > 1) {
       results.addStored(store.results(slice));
     }
-    if (state.attempts() > MAX_CLAIMS) {
-      failFirst();
+    if (state.attempts() > SEARCH_CLAIMS) {
+      int suspects = countSuspects();
+      search = new CrashSearch(entry.job(), slice, suspects);
+      if (state.attempts() > MAX_CLAIMS && followsLoss && suspects == 1) {
+        failFirst();
+      }
     }
     for (int i = 0; i < TRIES && !isDone(); i++) {
       awaitOutcome(pauseNanos);
@@ -171,16 +183,31 @@ final class SliceRun {
     return store.change(slice, SliceChange.release(state)).isPresent();
   }
 
+  /** Returns the first item without a result, or the slice's end. */
+  private int firstMissing() {
+    while (completeUntil < slice.first() + slice.count() && results.has(completeUntil)) {
+      completeUntil++;
+    }
+    return completeUntil;
+  }
+
+  /** A job without blocks has steps of one item, and keeps the states that release 0.6 writes. */
+  private boolean recordsSteps() {
+    return entry.job().blockItems() > 1;
+  }
+
+  /** Returns the size of what earlier claims left of their last step. */
+  private int countSuspects() {
+    if (isDone()) {
+      return 0;
+    }
+    return recordsSteps() ? Math.max(0, state.stepEnd() - firstMissing()) : 1;
+  }
+
   private void failFirst() throws JobException, IOException {
-    int item = slice.first();
-    while (results.has(item)) {
-      item++;
-    }
-    if (item < slice.first() + slice.count()) {
-      results.addError(
-          item, "%d nodes stopped while running this item".formatted(state.attempts() - 1));
-      store.storeResults(slice, results.toStore());
-    }
+    results.addError(
+        firstMissing(), "%d nodes stopped while running this item".formatted(state.attempts() - 1));
+    store.storeResults(slice, results.toStore());
   }
 
   private void attempt(int tries) throws JobException, IOException, InterruptedException {
@@ -188,22 +215,38 @@ final class SliceRun {
     try (SliceItems items = context.journal().items(entry, slice.number())) {
       Block open = null;
       int end = slice.first() + slice.count();
+      int stepEnd = 0;
       for (int item = slice.first(); item < end && postponed < MAX_REQUESTS; item++) {
         byte[] request = items.next();
         if (results.has(item)) {
           continue;
         }
+        if (search != null && item >= stepEnd) {
+          start(open, tries);
+          open = null;
+          awaitAll(tries);
+          if (firstMissing() < item) {
+            // An item must wait. It would be blamed for a crash in a later step.
+            return;
+          }
+          search.beginStep(item);
+          stepEnd = search.stepEnd();
+        }
         if (open == null || !open.tryAdd(item, request)) {
           start(open, tries);
           open = new Block(item, request);
         }
-        if (open.isFull(oneByOne ? 1 : pace.mostItems(entry.job()) >> (SHRINK_BITS * tries))) {
+        if (open.isFull(pace.mostItems(entry.job()) >> (SHRINK_BITS * tries))) {
           start(open, tries);
           open = null;
         }
       }
       start(open, tries);
     }
+    awaitAll(tries);
+  }
+
+  private void awaitAll(int tries) throws JobException, IOException, InterruptedException {
     while (inFlight > 0) {
       awaitOutcome(Long.MAX_VALUE);
       start(null, tries);
@@ -224,15 +267,21 @@ final class SliceRun {
 
   private void send(Block block, int tries) throws JobException, IOException, InterruptedException {
     byte[] request = block.request();
-    boolean alone = faults.count(entry.job(), block.item(0)) >= MAX_FAULTS - 1;
+    CrashSearch recorded = recordsSteps() ? search : null;
+    // A single suspect runs alone, so that it is not blamed for a crash that another slice causes.
+    boolean alone =
+        faults.count(entry.job(), block.item(0)) >= MAX_FAULTS - 1
+            || (recorded != null && recorded.isStepOfOneItem());
     int share = alone ? ItemMemory.MAX_KIB : memory.share(slice.job(), request.length);
-    while (inFlight >= (oneByOne ? 1 : MAX_REQUESTS)
-        || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
+    while (inFlight >= MAX_REQUESTS || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
       if (inFlight > 0) {
         awaitOutcome(Long.MAX_VALUE);
       }
     }
     reservedKib += share;
+    if (recorded != null && recorded.stepEnd() != state.stepEnd()) {
+      renew(recorded.stepEnd());
+    }
     if (inFlight >= MAX_UNPAUSED_REQUESTS) {
       awaitOutcome(PAUSE_NANOS);
     }
@@ -266,14 +315,14 @@ final class SliceRun {
     if (left > 0) {
       return left;
     }
-    renew();
+    renew(state.stepEnd());
     return RENEW_NANOS;
   }
 
-  private void renew() throws JobException {
+  private void renew(int stepEnd) throws JobException {
     state =
         store
-            .change(slice, SliceChange.renew(state))
+            .change(slice, SliceChange.renew(state, stepEnd))
             .orElseThrow(
                 () ->
                     new JobException(
@@ -300,7 +349,7 @@ final class SliceRun {
     } else {
       recordFailure(end.block().item(0), ((Failed) outcome).why());
     }
-    if (oneByOne && results.has(end.block().item(0))) {
+    if (search != null && firstMissing() >= search.stepEnd()) {
       store.storeResults(slice, results.toStore());
     }
   }
