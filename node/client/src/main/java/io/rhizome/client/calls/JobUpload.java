@@ -121,7 +121,7 @@ public final class JobUpload {
     try {
       return sendOnce(spec, input);
     } catch (StatusException e) {
-      if (!sentSeveral || messageBytes == 0 || !PreviousUploads.mayNeedSingleItems(e)) {
+      if (!sentSeveral || messageBytes == 0 || !PreviousUploads.needsSingleItems(e)) {
         throw e;
       }
       messageBytes = 0;
