@@ -75,12 +75,16 @@ final class Arrivals {
       throw new IllegalArgumentException("sites: users is 0 at every site; raise it at one");
     }
     for (RecordedRequest request : world.inputs().trace()) {
-      if (!request.site().isEmpty()) {
-        var unused =
-            layout.site("workload.trace, unless workload.columns.site is none", request.site());
-      }
-      if (!request.model().isEmpty()) {
-        var unused = world.model("workload.trace", request.model());
+      try {
+        if (!request.site().isEmpty()) {
+          var unused =
+              layout.site("workload.trace, unless workload.columns.site is none", request.site());
+        }
+        if (!request.model().isEmpty()) {
+          var unused = world.model("workload.trace", request.model());
+        }
+      } catch (UnknownNameException e) {
+        throw e.inTrace();
       }
     }
     List<RecordedRequest> trace = world.inputs().trace();

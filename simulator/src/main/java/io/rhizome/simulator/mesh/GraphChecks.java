@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
+import io.rhizome.simulator.mesh.UnknownNameException.Source;
 import io.rhizome.simulator.scenario.GraphSetup;
 import io.rhizome.simulator.scenario.MeshScenario;
 import io.rhizome.simulator.scenario.SiteSetup;
@@ -34,22 +35,27 @@ final class GraphChecks {
             && scenario.sites().stream()
                 .anyMatch(site -> site.equals(SiteSetup.named(site.name())));
     if (complete) {
-      inputs.graph().names().forEach(name -> requireDeclared("graph", name, declared));
+      inputs
+          .graph()
+          .names()
+          .forEach(name -> requireDeclared("graph", Source.GRAPH_FILE, name, declared));
     }
     declared.addAll(inputs.graph().names());
     if (complete || graph.shape() != null || !inputs.graph().names().isEmpty()) {
       for (int i = 0; i < graph.links().size(); i++) {
         for (String name : graph.links().get(i).between()) {
-          requireDeclared("graph.links[" + i + "].between", name, declared);
+          requireDeclared("graph.links[" + i + "].between", Source.SCENARIO, name, declared);
         }
       }
     }
   }
 
-  private static void requireDeclared(String field, String name, Set<String> declared) {
+  private static void requireDeclared(
+      String field, Source source, String name, Set<String> declared) {
     if (!declared.contains(name)) {
       throw new UnknownNameException(
           name,
+          source,
           "%s: nothing declares the site %s; %sif it is a further site, add it to sites"
               .formatted(
                   field,

@@ -337,6 +337,7 @@ public final class MeshLayout {
       String field, String what, String name, List<String> known) {
     return new UnknownNameException(
         name,
+        UnknownNameException.Source.SCENARIO,
         "%s: there is no %s %s; %s"
             .formatted(
                 field,

@@ -6,10 +6,29 @@ public final class UnknownNameException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final String name;
+  private final Source source;
 
-  UnknownNameException(String name, String message) {
+  /** The kinds of file that may use a name. */
+  public enum Source {
+    SCENARIO,
+    TRACE,
+    GRAPH_FILE
+  }
+
+  UnknownNameException(String name, Source source, String message) {
     super(message);
     this.name = name;
+    this.source = source;
+  }
+
+  /** Returns the same error for a name that a trace uses. */
+  UnknownNameException inTrace() {
+    return new UnknownNameException(name, Source.TRACE, String.valueOf(getMessage()));
+  }
+
+  /** Returns the kind of file that uses the name. */
+  public Source source() {
+    return source;
   }
 
   /** Returns the name as it was written. */

@@ -96,23 +96,22 @@ public final class MeshFiles {
       world = new MeshWorld(scenario, inputs);
     } catch (InputException e) {
       throw e;
-    } catch (IllegalArgumentException e) {
-      String message = String.valueOf(e.getMessage());
-      Stream<Loaded<?>> sources =
-          message.startsWith("workload.trace")
-              ? Stream.ofNullable(trace)
-              : message.startsWith("graph:")
-                  ? graphFiles.stream().map(each -> each)
-                  : Stream.empty();
+    } catch (UnknownNameException e) {
+      Stream<? extends Loaded<?>> sources =
+          switch (e.source()) {
+            case TRACE -> Stream.ofNullable(trace);
+            case GRAPH_FILE -> graphFiles.stream();
+            case SCENARIO -> Stream.empty();
+          };
       String use =
-          e instanceof UnknownNameException unknown
-              ? sources
-                  .flatMap(each -> each.summary().firstUse(unknown.name()).stream())
-                  .findFirst()
-                  .map(at -> " (first used in " + at + ")")
-                  .orElse("")
-              : "";
-      throw new InputException(locate(yaml, message) + use, e);
+          sources
+              .flatMap(each -> each.summary().firstUse(e.name()).stream())
+              .findFirst()
+              .map(at -> " (first used in " + at + ")")
+              .orElse("");
+      throw new InputException(locate(yaml, String.valueOf(e.getMessage())) + use, e);
+    } catch (IllegalArgumentException e) {
+      throw new InputException(locate(yaml, String.valueOf(e.getMessage())), e);
     }
     UnusedFields.check(yaml, world);
     if (latencies != null) {

@@ -143,6 +143,14 @@ class GraphRunTest {
         .hasMessageContaining("'a' has no link to 'b' while this step lasts");
   }
 
+  @Test
+  void namesTheLineOfATraceThatUsesAnUnknownSite() throws IOException {
+    Files.writeString(directory.resolve("trace.csv"), "time_s,site\n0,a\n1,x\n");
+
+    assertThatThrownBy(() -> run("sites: [a, b]\nworkload: {trace: trace.csv}"))
+        .hasMessageContainingAll("there is no site 'x'", "trace.csv:3)");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
