@@ -39,6 +39,7 @@ _PROTOCOL = 1  # The simulator's class Messages describes it.
 _MAX_TRACEBACK_CHARS = 5_000
 _MAX_FEATURE = 1e6
 _FEATURES = 9
+_MIN_ABBREVIATION = 3  # letters, as in ack for acknowledge
 _HOOKS = {
     "Router": ("route", "inquire", "on_outcome", "on_load", "on_refusal"),
     "NextHopRouter": ("route", "next_packet", "acknowledge", "on_acknowledged", "advertise", "on_advert"),
@@ -173,9 +174,10 @@ def _used_names(code: types.CodeType) -> set[str]:
 
 def _check_hooks(router: object, class_name: str) -> None:
     """Refuses a method that looks like a hook, but that neither the simulator nor the class would call."""
+    router_class = router if isinstance(router, type) else type(router)
     functions = {
         name: function
-        for owner in reversed(type(router).__mro__)
+        for owner in reversed(router_class.__mro__)
         for name, member in vars(owner).items()
         if isinstance(function := getattr(member, "__func__", member), types.FunctionType)
     }
@@ -186,6 +188,7 @@ def _check_hooks(router: object, class_name: str) -> None:
         if name in used or name.startswith("_"):
             continue
         meant = difflib.get_close_matches(name.lower(), missing, n=1, cutoff=0.8)
+        meant = meant or [hook for hook in missing if len(name) >= _MIN_ABBREVIATION and hook.startswith(name)]
         if meant or re.match("on[_A-Z]", name) or any(name in others for others in _HOOKS.values()):
             code = function.__code__
             remedy = f"name it {meant[0]}" if meant else f"the hooks are {', '.join(hooks)}"
@@ -481,8 +484,12 @@ def _load(file: str, class_name: str, parameters: dict[str, str]) -> Callable[[]
     if router is Router or not (hasattr(router, "route") or schedules):
         if class_name == "Router" and hasattr(module, "NextHopRouter"):
             raise TypeError(f"{file} has a NextHopRouter, but no class Router; pass it with --next-hop")
-        arguments = "request, nodes" if class_name == "Router" else "packet, site"
-        raise TypeError(f"{file} has no class {class_name} with a method route(self, {arguments}); add one")
+        if isinstance(router, type):
+            _check_hooks(router, class_name)
+        wanted = "route(self, request, nodes)"
+        if class_name == "NextHopRouter":
+            wanted = "route(self, packet, site) or next_packet(self, neighbour, packets, site)"
+        raise TypeError(f"{file} has no class {class_name} with a method {wanted}; add one")
     for hook in _HOOKS[class_name]:
         stray = getattr(getattr(module, hook, None), "__code__", None)
         if stray and stray.co_varnames[:1] == ("self",) and not hasattr(router, hook):

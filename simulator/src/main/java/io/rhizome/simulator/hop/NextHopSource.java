@@ -5,6 +5,7 @@ import io.rhizome.plugin.Plugins;
 import io.rhizome.simulator.routing.Hooks;
 import io.rhizome.simulator.routing.Selection;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -41,18 +42,26 @@ public interface NextHopSource extends AutoCloseable {
     return source;
   }
 
+  /** Creates the built-in router of a name; empty if there is none. */
+  static Optional<NextHopRouter> createBuiltIn(String name) {
+    return switch (name) {
+      case "shortest_path" -> Optional.of(new ShortestPathHops());
+      case "q_routing" -> Optional.of(new QRoutingHops());
+      case "backpressure" -> Optional.of(new BackpressureHops());
+      default -> Optional.empty();
+    };
+  }
+
   private static NextHopRouter instantiate(String name) {
+    Optional<NextHopRouter> builtIn = createBuiltIn(name);
+    if (builtIn.isPresent()) {
+      return builtIn.get();
+    }
     try {
-      return switch (name) {
-        case "shortest_path" -> new ShortestPathHops();
-        case "q_routing" -> new QRoutingHops();
-        case "backpressure" -> new BackpressureHops();
-        default ->
-            Class.forName(name, true, Plugins.loader())
-                .asSubclass(NextHopRouter.class)
-                .getConstructor()
-                .newInstance();
-      };
+      return Class.forName(name, true, Plugins.loader())
+          .asSubclass(NextHopRouter.class)
+          .getConstructor()
+          .newInstance();
     } catch (ClassNotFoundException e) {
       throw new IllegalArgumentException(
           "there is no such router; write default, shortest_path, q_routing, backpressure, a Python file, or a class of a --plugin",

@@ -38,6 +38,11 @@ public final class NamedChoices {
             : placedBy(Selection.parse(placement), warn));
   }
 
+  /** True if a built-in router or that of a plug-in has this name. */
+  public boolean hasRouter(String name) {
+    return routers.names().contains(name);
+  }
+
   private UnaryOperator<PlacementPolicy> placedBy(Selection rule, Consumer<String> warn) {
     Consumer<String> onAnswer =
         fault -> {

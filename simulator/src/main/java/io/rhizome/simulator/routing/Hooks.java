@@ -52,6 +52,7 @@ public final class Hooks {
       String name = method.getName();
       Optional<String> meant =
           Suggestions.of(name, hooks)
+              .or(() -> findAbbreviated(method, api))
               .filter(hook -> !implemented.contains(hook) && hook.charAt(0) == name.charAt(0));
       if (!implemented.contains(name) && (meant.isPresent() || HANDLER.matcher(name).matches())) {
         throw new IllegalArgumentException(
@@ -67,6 +68,15 @@ public final class Hooks {
                         .orElse("override one of " + String.join(", ", hooks))));
       }
     }
+  }
+
+  /** Returns the hook that has a method's parameters, and whose name begins with the method's. */
+  private static Optional<String> findAbbreviated(Method method, Class<?> api) {
+    return Stream.of(api.getMethods())
+        .filter(hook -> hook.getName().startsWith(method.getName()) && hook.getParameterCount() > 0)
+        .filter(hook -> Arrays.equals(hook.getParameterTypes(), method.getParameterTypes()))
+        .map(Method::getName)
+        .min(Comparator.naturalOrder());
   }
 
   /** True if one of the interfaces of a class has the method. */

@@ -65,6 +65,7 @@ public final class Variants {
 
   private List<Variant> expand() throws IOException {
     requireDistinct("--router", asked.routers());
+    asked.routers().forEach(this::refuseNextHopRouter);
     requireDistinct("--placement", asked.placements());
     requireDistinct("--next-hop", asked.nextHops());
     requireDistinct(
@@ -90,6 +91,15 @@ public final class Variants {
           "scenarios of two kinds cannot be compared; run them apart");
     }
     return variants;
+  }
+
+  private void refuseNextHopRouter(String router) {
+    String name = router.split(":", 2)[0];
+    if (NextHopSource.createBuiltIn(name).isPresent() && !choices.hasRouter(name)) {
+      throw new IllegalArgumentException(
+          "--router: %s chooses next hops, not holders; write --next-hop %s, or name the jar of your own router with --plugin"
+              .formatted(name, router));
+    }
   }
 
   private static List<String> orEmpty(List<String> names) {

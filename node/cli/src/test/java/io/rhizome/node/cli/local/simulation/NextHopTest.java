@@ -41,6 +41,18 @@ class NextHopTest {
         NextHopRouter.Packet packet, String neighbour, double elapsedMs, double value) {}
   }
 
+  /** Has a hook with an abbreviated name. */
+  public static final class Curt implements NextHopRouter {
+    @Override
+    public String route(NextHopRouter.Packet packet, NextHopRouter.Site site) {
+      return site.neighbours().get(0).name();
+    }
+
+    public double ack(NextHopRouter.Packet packet, NextHopRouter.Site site) {
+      return 1;
+    }
+  }
+
   /** Chooses packets, but does not implement the interface for that. */
   public static final class Unheard implements NextHopRouter {
     @Override
@@ -229,6 +241,7 @@ class NextHopTest {
     --next-hop | NextHopRouter | def on_acknowledge(self, *a): pass  | mine.py:3: on_acknowledge is no hook of a NextHopRouter, so nothing calls it; name it on_acknowledged
     --next-hop | NextHopRouter | def advertize(self, site): pass     | name it advertise
     --next-hop | NextHopRouter | def nextPacket(self, *a): pass      | name it next_packet
+    --next-hop | NextHopRouter | def ack(self, packet, site): pass   | name it acknowledge
     --next-hop | NextHopRouter | def on_drop(self, packet): pass     | the hooks are route, next_packet,
     --next-hop | NextHopRouter | pass~def on_advert(self, *a): pass  | mine.py:4: on_advert is outside the class
     --next-hop | NextHopRouter | def next_packet(self, *a): return 7 | next_packet returned 7
@@ -254,6 +267,7 @@ class NextHopTest {
     "io.rhizome.node.cli.local.simulation.NextHopTest$Leap, which is no neighbour",
     "io.rhizome.node.cli.local.simulation.NextHopTest$Deaf, override onAcknowledged",
     "io.rhizome.node.cli.local.simulation.NextHopTest$Unheard, override nextPacket of LinkScheduler",
+    "io.rhizome.node.cli.local.simulation.NextHopTest$Curt, override acknowledge",
     "backpressure:bias=-1, bias must be a number of 0 or more",
     "java.lang.String, write a public class that implements",
     "qrouting, there is no such router",
@@ -266,5 +280,25 @@ class NextHopTest {
 
     assertThat(output.status()).isNotZero();
     assertThat(output.err()).contains(message);
+  }
+
+  @Test
+  void namesAMistypedHookThatIsTheOnlyOne() throws IOException {
+    requirePython();
+    Path router =
+        Files.writeString(
+            directory.resolve("mine.py"),
+            "class NextHopRouter:\n  def nextPacket(self, *a): pass\n");
+
+    assertThat(SimOutput.of(ring(), "--next-hop", router.toString()).err())
+        .contains("mine.py:2: nextPacket is no hook", "name it next_packet");
+  }
+
+  @Test
+  void namesTheOptionForARouterOfNextHops() throws IOException {
+    SimOutput output = SimOutput.of(ring(), "--router", "backpressure:bias=2");
+
+    assertThat(output.status()).isEqualTo(2);
+    assertThat(output.err()).contains("write --next-hop backpressure:bias=2");
   }
 }
