@@ -3,6 +3,7 @@ package io.rhizome.simulator.graph;
 
 import io.rhizome.scheduler.time.EventQueue;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -17,6 +18,9 @@ public final class CurrentLinks {
   /** For each site and neighbour, the positions of their current links in {@link #links}. */
   private final List<SortedMap<Integer, SortedSet<Integer>>> current = new ArrayList<>();
 
+  /** For each site, the sites to which it has a link at some time. */
+  private final List<BitSet> everLinked = new ArrayList<>();
+
   /**
    * Schedules all changes of the graph.
    *
@@ -27,9 +31,12 @@ public final class CurrentLinks {
     links = graph.links();
     SortedSet<Long> instants = new TreeSet<>();
     graph.names().forEach(site -> current.add(new TreeMap<>()));
+    graph.names().forEach(site -> everLinked.add(new BitSet()));
     for (int i = 0; i < links.size(); i++) {
       int position = i;
       Link link = links.get(i);
+      everLinked.get(link.one()).set(link.other());
+      everLinked.get(link.other()).set(link.one());
       update(position, 0);
       for (long nanos : new long[] {link.fromNanos(), link.untilNanos()}) {
         if (nanos > 0 && nanos != Link.FOR_EVER) {
@@ -61,6 +68,11 @@ public final class CurrentLinks {
   public Link.@Nullable Quality between(int one, int other) {
     SortedSet<Integer> ofPair = current.get(one).get(other);
     return ofPair == null ? null : links.get(ofPair.last()).quality();
+  }
+
+  /** True if two sites have a link at some time. */
+  public boolean isEverLinked(int one, int other) {
+    return everLinked.get(one).get(other);
   }
 
   /** Returns the sites to which a site has a link now, in order. */

@@ -198,8 +198,10 @@ public final class Links implements Carrier {
     double loss = wiring.loss(order.from(), order.to());
     Port port = ports[order.from()];
     if (loss >= 1) {
-      lose(transit, DropReason.CUT, 0);
+      boolean linked = wiring.isEverLinked(order.from(), order.to());
+      lose(transit, linked ? DropReason.CUT : DropReason.NO_LINK, 0);
     } else if (loss > 0 && retransmits(order) && random.nextDouble() < loss) {
+      countLoss(order);
       if (!sendAgain(transit, 0, transit.recorded)) {
         record(transit, DropReason.LOSS);
       }
@@ -219,6 +221,12 @@ public final class Links implements Carrier {
   /** Pings and handshakes belong to a connection, whatever happens to its messages. */
   private boolean retransmits(Order order) {
     return settings.retransmit() || order.message().kind() == Traffic.PING;
+  }
+
+  private void countLoss(Order order) {
+    if (order.message().kind() != Traffic.PING) {
+      wiring.onLost(order.from(), order.to());
+    }
   }
 
   private void sendPing(Transit ping) {
@@ -373,6 +381,7 @@ public final class Links implements Carrier {
     endCrossing(transit);
     count(transit, transit.bytes);
     if (!retransmits(order) && random.nextDouble() < wiring.loss(order.from(), order.to())) {
+      countLoss(order);
       record(transit, DropReason.LOSS);
     } else {
       arrive(order);
@@ -484,10 +493,13 @@ public final class Links implements Carrier {
     after(
         rttNanos(order.from(), order.to()) + (RETRANSMIT_NANOS << lost.tries),
         () -> {
-          if (order.message().isWanted() && order.senderRuns().getAsBoolean()) {
+          boolean senderRuns = order.senderRuns().getAsBoolean();
+          if (senderRuns && order.message().isWanted()) {
             offer(
                 new Transit(
                     transits++, order, lost.bytes - crossedBytes, lost.tries + 1, recorded));
+          } else if (!recorded) {
+            drop(order.message(), order.to(), senderRuns ? DropReason.LOSS : DropReason.CRASH);
           }
         });
     return true;

@@ -9,6 +9,11 @@ public interface Wiring {
   /** Returns the share of packets that one direction loses; 1 if it is down or does not exist. */
   double loss(int from, int to);
 
+  /** True if two sites have a link at some time of the run, even if it is down now. */
+  default boolean isEverLinked(int from, int to) {
+    return true;
+  }
+
   /** Returns the time that a site needs to send one byte; 0 if it has no limit. */
   default double uplinkNanosPerByte(int site) {
     return 0;
@@ -26,6 +31,9 @@ public interface Wiring {
 
   /** Called with bytes that have arrived at an even rate from {@code sinceNanos} until now. */
   default void onCarried(int from, int to, Traffic kind, long bytes, long sinceNanos) {}
+
+  /** Called each time that packet loss hits a message, whether or not it is sent again. */
+  default void onLost(int from, int to) {}
 
   /** Called for a dropped message. {@code to} is its own site unless it was given to a link. */
   default void onDropped(Message message, int to, DropReason reason) {}

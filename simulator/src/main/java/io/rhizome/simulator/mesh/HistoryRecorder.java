@@ -31,6 +31,11 @@ final class HistoryRecorder {
   private final List<MeshHistory.Drop> drops = new ArrayList<>();
   private long omitted;
 
+  /** True once a link has changed or a node has crashed, which also leaves nodes without a path. */
+  private boolean changed;
+
+  private boolean warmUpTooShort;
+
   HistoryRecorder(Simulation simulation, MeshWorld world) {
     this.simulation = simulation;
     sites = world.layout().sites();
@@ -41,6 +46,7 @@ final class HistoryRecorder {
 
   /** Pings are left out, because nodes send them to find links that are down. */
   void onDropped(Message message, int to, DropReason reason) {
+    warmUpTooShort |= reason == DropReason.NO_LINK && !changed && message.account().number() >= 0;
     if (nanos() >= 0 && message.kind() != Traffic.PING) {
       add(
           drops,
@@ -53,6 +59,18 @@ final class HistoryRecorder {
               reason,
               message.account().number()));
     }
+  }
+
+  void onEnded(RequestResult request) {
+    warmUpTooShort |=
+        request.outcome() == RequestResult.Ending.UNAVAILABLE
+            && !changed
+            && request.arrivedNanos() >= 0;
+  }
+
+  /** Called when a link changes or a node crashes. */
+  void onChange() {
+    changed = true;
   }
 
   /** Samples all queues now, and then once a period. */
@@ -117,6 +135,7 @@ final class HistoryRecorder {
   }
 
   MeshHistory history() {
-    return new MeshHistory(periodNanos, List.copyOf(queues), List.copyOf(drops), omitted);
+    return new MeshHistory(
+        periodNanos, List.copyOf(queues), List.copyOf(drops), omitted, warmUpTooShort);
   }
 }

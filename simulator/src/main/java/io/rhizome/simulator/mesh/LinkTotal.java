@@ -7,9 +7,16 @@ package io.rhizome.simulator.mesh;
  * @param requestBytes requests and answers
  * @param modelBytes downloads of models
  * @param controlBytes gossip, load probes and placement's reports
+ * @param losses the times that packet loss hit a message, whether or not it was sent again
  */
 public record LinkTotal(
-    String from, String to, long requestBytes, long modelBytes, long controlBytes, double cost) {
+    String from,
+    String to,
+    long requestBytes,
+    long modelBytes,
+    long controlBytes,
+    double cost,
+    long losses) {
 
   /** Returns all bytes. */
   public long bytes() {

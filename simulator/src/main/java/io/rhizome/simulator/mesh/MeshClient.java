@@ -144,6 +144,7 @@ final class MeshClient implements SimRequest.Caller {
             path,
             answerTrail == null ? List.of() : names(answerTrail),
             cargo.carriedBytes(),
+            /* lateBytes= */ 0,
             run.simulation.nowNanos() - sentNanos,
             firstTokenNanos,
             item.prompt() == null ? 0 : item.prompt().inputTokens(),

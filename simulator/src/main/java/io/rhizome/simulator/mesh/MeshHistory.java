@@ -11,9 +11,15 @@ import java.util.List;
  * @param periodNanos the time between two samples of the queues
  * @param queues the queues that were not empty at each sample
  * @param omitted the samples and drops that came after a million others of their kind
+ * @param warmUpTooShort true if a node knew no holder for a measured request, or no path to one,
+ *     before any fault or change of the graph
  */
 public record MeshHistory(
-    long periodNanos, List<QueueLength> queues, List<Drop> drops, long omitted) {
+    long periodNanos,
+    List<QueueLength> queues,
+    List<Drop> drops,
+    long omitted,
+    boolean warmUpTooShort) {
   /** The places in which something waits. */
   public enum Place {
     /** Messages that wait at a site for one of its links. */

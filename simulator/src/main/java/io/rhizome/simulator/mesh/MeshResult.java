@@ -21,7 +21,8 @@ public record MeshResult(
     MeshHistory history) {
   /** Returns a result of only some requests, for their figures. */
   public static MeshResult of(List<RequestResult> requests) {
-    return new MeshResult(requests, List.of(), 0, 0, new MeshHistory(1, List.of(), List.of(), 0));
+    return new MeshResult(
+        requests, List.of(), 0, 0, new MeshHistory(1, List.of(), List.of(), 0, false));
   }
 
   /** Returns the bytes between all sites. */

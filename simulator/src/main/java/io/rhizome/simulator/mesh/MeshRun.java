@@ -216,6 +216,7 @@ public final class MeshRun {
 
   /** Lets the messages meet a change of the links, or a crash. */
   private void onChange() {
+    history.onChange();
     links.onChange();
     if (hops != null) {
       hops.onChange();
@@ -370,14 +371,15 @@ public final class MeshRun {
     Consumer<RequestResult> keep =
         result -> {
           results[number] = result;
+          history.onEnded(result);
           ended++;
         };
     MeshClient client = new MeshClient(this, number - unmeasured, item, entry, keep);
-    // An attempt that lost to a faster one may cross its links after the request has ended.
+    // An attempt may go on after its deadline, or after a faster one has answered.
     client.cargo.watchBytes(
         total -> {
           if (results[number] != null) {
-            results[number] = results[number].withBytes(total);
+            results[number] = results[number].withTotalBytes(total);
           }
         });
     client.send();
@@ -390,7 +392,7 @@ public final class MeshRun {
       for (Location to : world.layout().sites()) {
         double price = link(from, to).pricePerGb();
         LinkTotal total = wiring.total(from, to, price > 0 ? price : from.tier().pricePerGb());
-        if (total.bytes() > 0) {
+        if (total.bytes() > 0 || total.losses() > 0) {
           totals.add(total);
         }
       }

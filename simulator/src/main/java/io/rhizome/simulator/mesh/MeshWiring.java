@@ -13,7 +13,9 @@ import io.rhizome.simulator.mesh.MeshLayout.Location;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,10 @@ final class MeshWiring implements Wiring {
   private final MeshLayout layout;
   private final HistoryRecorder history;
   private final long[][] bytes;
+
+  /** The number of lost messages, by the sites at the start and the end of a direction. */
+  private final Map<List<Integer>, Long> losses = new LinkedHashMap<>();
+
   private final double[] siteNanosPerByte;
   private final List<Fault> faults = new ArrayList<>();
   private final List<Delay> delays = new ArrayList<>();
@@ -109,6 +115,11 @@ final class MeshWiring implements Wiring {
   }
 
   @Override
+  public boolean isEverLinked(int from, int to) {
+    return graph == null || graph.isEverLinked(from, to);
+  }
+
+  @Override
   public double uplinkNanosPerByte(int site) {
     return siteNanosPerByte[site];
   }
@@ -168,6 +179,11 @@ final class MeshWiring implements Wiring {
   }
 
   @Override
+  public void onLost(int from, int to) {
+    losses.merge(List.of(from, to), 1L, Long::sum);
+  }
+
+  @Override
   public void onDropped(Message message, int to, DropReason reason) {
     history.onDropped(message, to, reason);
   }
@@ -180,6 +196,7 @@ final class MeshWiring implements Wiring {
   /** Forgets the traffic so far. */
   void resetCounts() {
     Stream.of(bytes).forEach(row -> Arrays.fill(row, 0));
+    losses.clear();
   }
 
   /** Returns the traffic in one direction. */
@@ -188,7 +205,8 @@ final class MeshWiring implements Wiring {
     long models = bytes[from.number()][slot(to.number(), Traffic.MODEL)];
     long control = bytes[from.number()][slot(to.number(), Traffic.CONTROL)];
     double cost = pricePerGb * (requests + models + control) / 1e9;
-    return new LinkTotal(from.name(), to.name(), requests, models, control, cost);
+    long lost = losses.getOrDefault(List.of(from.number(), to.number()), 0L);
+    return new LinkTotal(from.name(), to.name(), requests, models, control, cost, lost);
   }
 
   /** Returns the bytes in both directions between a site and a named one, which may not exist. */

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fate of one request, as its client saw it.
+ * The fate of one request, at the time when it ended for its client.
  *
  * @param arrivedNanos the time at which the client sent it
  * @param entrySite the site of the client
@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param path the sites from that of the client to that of the node. If the request failed, those
  *     that its last attempt reached.
  * @param answerPath the sites that the answer or a peer's error reached; empty if none was sent
- * @param bytes the bytes that crossed between sites for all its attempts, with headers
+ * @param bytes the bytes that crossed between sites for all its attempts until it ended, with
+ *     headers
+ * @param lateBytes the bytes that its attempts carried after it had ended
  * @param latencyNanos the time to the end of the answer, or to the error
  * @param firstTokenNanos the time to the start of the answer; -1 if there was none
  * @param inputTokens the length of the prompt; 0 unless the model is a language model
@@ -37,6 +39,7 @@ public record RequestResult(
     List<String> path,
     List<String> answerPath,
     long bytes,
+    long lateBytes,
     long latencyNanos,
     long firstTokenNanos,
     int inputTokens,
@@ -80,7 +83,7 @@ public record RequestResult(
     return path.size() - 1;
   }
 
-  RequestResult withBytes(long total) {
+  RequestResult withTotalBytes(long total) {
     return new RequestResult(
         arrivedNanos,
         entrySite,
@@ -91,7 +94,8 @@ public record RequestResult(
         relays,
         path,
         answerPath,
-        total,
+        bytes,
+        total - bytes,
         latencyNanos,
         firstTokenNanos,
         inputTokens,

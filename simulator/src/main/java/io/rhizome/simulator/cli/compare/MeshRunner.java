@@ -3,6 +3,7 @@ package io.rhizome.simulator.cli.compare;
 
 import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.agent.AgentRun;
+import io.rhizome.simulator.cli.input.FileSummary;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.hop.NextHopSource;
 import io.rhizome.simulator.mesh.MeshChoices;
@@ -93,6 +94,11 @@ final class MeshRunner implements Variant.Runner {
         warn.accept(
             "warning: %s with seed %d leaves %d rows out of queues.csv and drops.csv, which end after a million each; shorten the run to get all"
                 .formatted(variant.name(), seed, result.history().omitted()));
+      }
+      if (result.history().warmUpTooShort()) {
+        warn.accept(
+            "warning: %s: after the warmUp of %s, some nodes knew no holder or no path to one; lengthen warmUp, or check that each site has a permitted path of at most eight links to a holder"
+                .formatted(variant.name(), FileSummary.time((double) scenario.warmUp().toNanos())));
       }
       return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
     }

@@ -91,7 +91,7 @@ public final class RunFiles implements Closeable {
     for (RequestResult request : requests) {
       write(
           "requests",
-          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end,relays,path,links,answer_path,drop",
+          "seed,request,arrived_ms,entry_site,model,node,site,hops,bytes,latency_ms,first_token_ms,input_tokens,cached_tokens,end,relays,path,links,answer_path,drop,late_bytes",
           variant,
           List.of(
               seed,
@@ -112,7 +112,8 @@ public final class RunFiles implements Closeable {
               String.join(">", request.path()),
               request.links(),
               String.join(">", request.answerPath()),
-              request.drop() == null ? "" : request.drop()));
+              request.drop() == null ? "" : request.drop(),
+              request.lateBytes()));
     }
   }
 
@@ -120,7 +121,7 @@ public final class RunFiles implements Closeable {
     for (LinkTotal link : links) {
       write(
           "links",
-          "seed,from,to,request_bytes,model_bytes,control_bytes,cost",
+          "seed,from,to,request_bytes,model_bytes,control_bytes,cost,losses",
           variant,
           List.of(
               seed,
@@ -129,7 +130,8 @@ public final class RunFiles implements Closeable {
               link.requestBytes(),
               link.modelBytes(),
               link.controlBytes(),
-              link.cost()));
+              link.cost(),
+              link.losses()));
     }
   }
 

@@ -109,7 +109,7 @@ public final class FileSummary {
   }
 
   /** Formats a time in the largest unit of which it has at least two. */
-  static String time(double nanos) {
+  public static String time(double nanos) {
     TimeScale unit = TimeScale.MILLIS;
     for (TimeScale larger : List.of(TimeScale.SECONDS, TimeScale.MINUTES, TimeScale.HOURS)) {
       unit = nanos >= 2 * larger.nanos() ? larger : unit;

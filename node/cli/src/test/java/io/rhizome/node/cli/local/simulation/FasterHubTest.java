@@ -40,7 +40,9 @@ class FasterHubTest {
   }
 
   private static long sentToHub(MeshResult result) {
-    return result.requests().stream().filter(request -> request.bytes() > 0).count();
+    return result.requests().stream()
+        .filter(request -> request.bytes() + request.lateBytes() > 0)
+        .count();
   }
 
   @Test
@@ -82,7 +84,7 @@ class FasterHubTest {
   private static double heavyShareSent(MeshResult result) {
     return result.requests().stream()
         .filter(request -> request.model().equals("m") && request.entrySite().equals("plant"))
-        .mapToInt(request -> request.bytes() > 0 ? 1 : 0)
+        .mapToInt(request -> request.bytes() + request.lateBytes() > 0 ? 1 : 0)
         .average()
         .orElseThrow();
   }

@@ -89,7 +89,7 @@ class MeshComparisonTest {
         .contains(",node,site,hops,bytes,");
     assertThat(requests.get(1))
         .startsWith("'=two <b>,,,5ms,1,0,")
-        .endsWith(",answered,,near,0,near,");
+        .endsWith(",answered,,near,0,near,,0");
     assertThat(Files.readAllLines(directory.resolve("runs.csv"))).hasSize(3);
     assertThat(Files.readString(directory.resolve("links.csv"))).contains(",near,far,");
     assertThat(Files.readString(directory.resolve("summary.csv"))).contains(",between_sites_mb,");
