@@ -98,9 +98,7 @@ public final class ApplyWarnings {
             case PIPELINE ->
                 PipelineWarnings.of(PipelineSpec.read(key.name(), spec), fleet).stream();
             case ROUTE -> RouteWarnings.of(spec, fleet).stream();
-            case TENANT ->
-                Fleet.texts(spec.path("models")).stream()
-                    .flatMap(name -> fleet.unknownModel("spec.models", name));
+            case TENANT -> tenant(Fleet.texts(spec.path("models")), fleet);
             case MESH -> mesh(spec, fleet);
             case ALERT ->
                 Stream.concat(
@@ -154,6 +152,26 @@ public final class ApplyWarnings {
                         : Stream.of(
                             "spec.fallback: '%s' is an alias, and is skipped; write its model's own name, '%s'"
                                 .formatted(other, fleet.modelOf(other)))));
+  }
+
+  private static Stream<String> tenant(List<String> models, Fleet fleet) {
+    return Stream.concat(
+        models.stream().flatMap(name -> fleet.unknownModel("spec.models", name)),
+        models.stream().flatMap(name -> skippedFallbacks(name, models, fleet)));
+  }
+
+  /** The right to a name gives none to its fallback. */
+  private static Stream<String> skippedFallbacks(String name, List<String> allowed, Fleet fleet) {
+    JsonNode model = fleet.specs(Kind.MODEL).get(name);
+    if (model == null) {
+      return Stream.empty();
+    }
+    return FallbackSpec.of(model).models().stream()
+        .filter(other -> !allowed.contains(other))
+        .map(
+            other ->
+                "spec.models lacks '%s', so the tenant's requests for '%s' skip that fallback; add it to let them fall back"
+                    .formatted(other, name));
   }
 
   private static Stream<String> mesh(JsonNode spec, Fleet fleet) {

@@ -99,4 +99,15 @@ final class ApplyWarningsTest {
     assertThat(warnings(rollout, rollout + ", approvedWave: 2"))
         .noneMatch(one -> one.contains("starts it again"));
   }
+
+  @Test
+  void warnsOfATenantThatLacksTheRightToAFallback() {
+    String name = "Model a model: m, fallback: [b]";
+    String tenant = "Tenant t models: [a]";
+    String warning = "Tenant/t: spec.models lacks 'b'";
+
+    assertThat(warnings(name, tenant)).anyMatch(one -> one.startsWith(warning));
+    assertThat(warnings(tenant, name)).anyMatch(one -> one.startsWith(warning));
+    assertThat(warnings(name, "Tenant t models: [a, b]")).noneMatch(one -> one.startsWith(warning));
+  }
 }

@@ -85,10 +85,16 @@ final class FallbackRun implements StreamHandle {
   /**
    * Prepares the run of a request that has been admitted.
    *
-   * @param fallback the models that the caller may use; at least one
+   * @param fallback the models that the caller may use; may be empty
+   * @param skipped the reason for each model that the caller may not use
    * @param warming shared by all requests of this node
    */
-  FallbackRun(IngressRequest root, IngressBody body, FallbackSpec fallback, Set<String> warming) {
+  FallbackRun(
+      IngressRequest root,
+      IngressBody body,
+      FallbackSpec fallback,
+      List<String> skipped,
+      Set<String> warming) {
     this.root = root;
     this.parts = root.parts;
     this.body = body;
@@ -97,6 +103,7 @@ final class FallbackRun implements StreamHandle {
     this.fallback = fallback;
     this.warming = warming;
     this.startedNanos = parts.runtime().nanos();
+    skipped.stream().distinct().forEach(why -> notes.add("; a fallback was skipped: " + why));
   }
 
   void start() {

@@ -36,6 +36,7 @@ import io.rhizome.node.serving.response.RequestStats;
 import io.rhizome.node.serving.response.ResponseListener;
 import io.rhizome.node.serving.response.StreamHandle;
 import io.rhizome.scheduler.Request;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -170,21 +171,38 @@ final class IngressRequest {
             && name.version() == 0
             && serverVersion == 0
             && !pipelines.containsKey(target.model());
-    List<String> allowed =
-        mayFallBack ? fallback.models().stream().filter(this::mayUse).toList() : List.of();
-    if (allowed.isEmpty()) {
+    if (!mayFallBack) {
       askModel(pipelines);
       return;
     }
+    List<String> allowed = new ArrayList<>();
+    List<String> skipped = new ArrayList<>();
+    for (String model : fallback.models()) {
+      whySkipped(model).ifPresentOrElse(skipped::add, () -> allowed.add(model));
+    }
     FallbackRun run =
-        new FallbackRun(this, body, new FallbackSpec(allowed, fallback.after()), warming);
+        new FallbackRun(this, body, new FallbackSpec(allowed, fallback.after()), skipped, warming);
     run.start();
     call.set(run);
   }
 
-  /** The right to a name gives none to its fallback. */
-  private boolean mayUse(String model) {
-    return parts.serving().mayUse(caller.tenant(), model) && aliasOfFallback(model).isPresent();
+  /**
+   * Says why this request may not go to a fallback; empty if it may. The right to a name gives none
+   * to its fallback, so the reason does not name a model that the tenant may not know.
+   */
+  private Optional<String> whySkipped(String model) {
+    try {
+      parts.access().requireModel(caller.tenant(), List.of(model));
+    } catch (AccessException e) {
+      return Optional.of(
+          e.reason() == AccessException.Reason.STALE_POLICY
+              ? "this node's copy of policy is too old for that model"
+              : "the tenant may not use that model; an operator can add it to the Tenant's spec.models");
+    }
+    return aliasOfFallback(model).isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "both the pipeline and the step's name have Routes that '%s' lacks".formatted(model));
   }
 
   /**

@@ -19,6 +19,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -195,7 +196,9 @@ class FallbackTest {
     node.policy.put("Tenant", "acme", "{\"concurrency\":1,\"models\":[\"assistant\",\"echo\"]}");
 
     assertThat(without.statusCode()).isEqualTo(503);
-    assertThat(text(without)).doesNotContain("echo");
+    assertThat(text(without))
+        .contains("a fallback was skipped: the tenant may not use that model")
+        .doesNotContain("echo");
     assertThat(node.send(request).statusCode()).isEqualTo(200);
     assertThat(node.send(request).statusCode()).isEqualTo(200);
   }
@@ -213,5 +216,24 @@ class FallbackTest {
     assertThat(text(refused)).contains("other vectors");
     assertThat(RestFixture.json(post("/v1/embeddings", body)).path("model").asText())
         .isEqualTo("minilm");
+  }
+
+  @Test
+  void aTenantWithoutTheRightToAnyFallbackWaitsForTheFirstModel() throws Exception {
+    String key = node.policy.key("acme", Role.CLIENT);
+    node.policy.put("Tenant", "acme", "{\"models\":[\"assistant\"]}");
+    HttpRequest request =
+        node.to("/v1/chat/completions")
+            .header("Authorization", "Bearer " + key)
+            .POST(HttpRequest.BodyPublishers.ofString(STREAM))
+            .build();
+    FutureTask<HttpResponse<byte[]>> answer = new FutureTask<>(() -> node.send(request));
+    new Thread(answer).start();
+
+    ScriptedEngines.Call only = node.engines.next();
+    answer(only);
+
+    assertThat(only.request.headers()).doesNotContainKey(EngineRequest.MAX_WAIT);
+    assertThat(modelOf(answer.get())).isEqualTo(LARGE);
   }
 }
