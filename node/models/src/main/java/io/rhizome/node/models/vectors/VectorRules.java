@@ -78,7 +78,10 @@ record VectorRules(Mesh mesh) {
     }
   }
 
-  /** Refuses a fallback to an embedder with other vectors. No consent permits that mix. */
+  /**
+   * Refuses a fallback to an embedder with other vectors, and one between an embedder and a model
+   * with another task. No consent permits either.
+   */
   void checkFallback(VersionChoice choice, List<String> fallback) throws ModelException {
     if (fallback.isEmpty()) {
       return;
@@ -90,13 +93,30 @@ record VectorRules(Mesh mesh) {
             .map(version -> mesh.vectorsOf(choice.model(), version))
             .orElseGet(() -> vectorsOfName(choice.model()));
     for (String other : fallback) {
-      Optional<String> objection = first.checkSameAs(vectorsOfName(other));
+      Vectors second = vectorsOfName(other);
+      // An engine's model may both chat and embed, and a model that is missing may come later.
+      if (mesh.current(choice.model()).isPresent() && mesh.current(other).isPresent()) {
+        requireBothOrNeitherEmbed(first, second);
+      }
+      Optional<String> objection = first.checkSameAs(second);
       if (objection.isPresent()) {
         throw new ModelException(
             ModelException.Code.CONFLICT,
             "%s, so a fallback would spoil a search index built with '%s'. Give that model more copies instead, or fall back to another precision of it"
                 .formatted(objection.get(), choice.document().name()));
       }
+    }
+  }
+
+  private static void requireBothOrNeitherEmbed(Vectors first, Vectors second)
+      throws ModelException {
+    Vectors embedder = first.embeds() ? first : second;
+    Vectors other = first.embeds() ? second : first;
+    if (embedder.embeds() && !other.mayEmbed()) {
+      throw new ModelException(
+          ModelException.Code.CONFLICT,
+          "%s is an embedder and %s is not, so neither can answer for the other. Choose a fallback with the same task"
+              .formatted(embedder.label(), other.label()));
     }
   }
 

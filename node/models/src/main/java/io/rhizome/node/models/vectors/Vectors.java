@@ -100,11 +100,11 @@ record Vectors(
     return List.of(model.files(), model.parameters(), model.preprocess(), model.postprocess());
   }
 
-  private boolean embeds() {
+  boolean embeds() {
     return fingerprint != null || embedder != null;
   }
 
-  private boolean mayEmbed() {
+  boolean mayEmbed() {
     return embeds() || !whyUnknown.isEmpty();
   }
 }

@@ -35,7 +35,7 @@ class VectorRulesTest implements VectorRules.Mesh {
 
   @Override
   public Optional<Target> current(String name) {
-    return Optional.ofNullable(Map.of("docs", 1L, "rounded", 2L, "other", 3L).get(name))
+    return Optional.ofNullable(Map.of("docs", 1L, "rounded", 2L, "other", 3L, "chat", 9L).get(name))
         .map(version -> new Target("docs", version));
   }
 
@@ -94,6 +94,20 @@ class VectorRulesTest implements VectorRules.Mesh {
     assertThatCode(() -> rules.checkFallback(docs, List.of("rounded"))).doesNotThrowAnyException();
     assertThatThrownBy(() -> rules.checkFallback(docs, List.of("rounded", "other")))
         .hasMessageContainingAll("docs:3 gives other vectors than docs:1", "fallback");
+  }
+
+  @Test
+  void anEmbedderAndAModelWithAnotherTaskAreNoFallbackForEachOther() {
+    versions.put(9L, Vectors.none("chat:9"));
+    VersionChoice docs = VersionChoice.of(new ResourceKey("Model", "docs"), "{}");
+    VersionChoice chat = VersionChoice.of(new ResourceKey("Model", "chat"), "{}");
+    VectorRules rules = new VectorRules(this);
+
+    assertThatThrownBy(() -> rules.checkFallback(docs, List.of("chat")))
+        .hasMessageContaining("docs:1 is an embedder and chat:9 is not");
+    assertThatThrownBy(() -> rules.checkFallback(chat, List.of("docs")))
+        .hasMessageContaining("docs:1 is an embedder and chat:9 is not");
+    assertThatCode(() -> rules.checkFallback(docs, List.of("later"))).doesNotThrowAnyException();
   }
 
   @Test
