@@ -61,7 +61,10 @@ public record Prompts(SortedMap<String, String> byName, String byDefault) {
     return new Prompts(all, byDefault);
   }
 
-  /** Returns the chosen prompt; {@code INVALID_ARGUMENT} if the model has no such prompt. */
+  /**
+   * Returns the chosen prompt; {@code INVALID_ARGUMENT} if the model has no such prompt, or if the
+   * two fields choose different ones.
+   */
   public String choose(Choice choice) throws InferenceException {
     if (choice.name().isEmpty()) {
       return choice.inputType().isEmpty() ? byDefault : forType(choice.inputType());
@@ -70,7 +73,19 @@ public record Prompts(SortedMap<String, String> byName, String byDefault) {
     if (named == null) {
       throw unknown("prompt_name", choice.name());
     }
+    if (!choice.inputType().isEmpty() && !fitsType(choice, named)) {
+      throw new InferenceException(
+          InferenceException.Code.INVALID_ARGUMENT,
+          "field 'input_type' is '%s' and field 'prompt_name' is '%s', which choose different prompts; leave one of them out"
+              .formatted(choice.inputType(), choice.name()));
+    }
     return named;
+  }
+
+  /** A name such as {@code web_search_query} says which of several prompts a query gets. */
+  private boolean fitsType(Choice choice, String named) throws InferenceException {
+    return (QUERY.contains(choice.inputType()) && choice.name().contains("query"))
+        || forType(choice.inputType()).equals(named);
   }
 
   /** Many models read documents without a prompt, and many read queries in the same way. */

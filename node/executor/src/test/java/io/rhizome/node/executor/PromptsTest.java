@@ -46,4 +46,18 @@ class PromptsTest {
     assertThatThrownBy(() -> special.choose(new Prompts.Choice("", "query")))
         .hasMessageContaining("web_search_query");
   }
+
+  @Test
+  void takesANameBesideAnInputTypeOnlyIfTheyAgree() throws Exception {
+    Prompts special = new Prompts(new TreeMap<>(Map.of("web_search_query", "Find: ")), "");
+
+    assertThat(E5.choose(new Prompts.Choice("passage", "search_document"))).isEqualTo("passage: ");
+    assertThat(special.choose(new Prompts.Choice("web_search_query", "query"))).isEqualTo("Find: ");
+    assertThatThrownBy(() -> E5.choose(new Prompts.Choice("passage", "query")))
+        .hasMessageContainingAll("'input_type' is 'query'", "'prompt_name' is 'passage'");
+    assertThatThrownBy(() -> special.choose(new Prompts.Choice("web_search_query", "document")))
+        .hasMessageContaining("different prompts");
+    assertThatThrownBy(() -> E5.choose(new Prompts.Choice("query", "qeury")))
+        .hasMessageContaining("'qeury'");
+  }
 }

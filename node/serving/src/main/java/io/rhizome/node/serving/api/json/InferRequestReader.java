@@ -231,7 +231,7 @@ public final class InferRequestReader {
       case "inputs", "outputs" ->
           list(name, json, name.equals(tensorField) ? this::input : this::output);
       case PromptFields.NAME, PromptFields.INPUT_TYPE ->
-          PromptFields.put(request, name, JsonObjects.text(name, json));
+          PromptParameters.merge(request, name, JsonObjects.text(name, json));
       default -> json.skipChildren();
     }
   }
@@ -273,6 +273,13 @@ public final class InferRequestReader {
     InferParameter timeout = given.get("timeout");
     if (timeout != null) {
       timeoutMicros = JsonObjects.whole("parameters.timeout", timeout);
+    }
+    for (String field : List.of(PromptFields.NAME, PromptFields.INPUT_TYPE)) {
+      InferParameter prompt = given.get(field);
+      if (prompt != null && prompt.hasStringParam()) {
+        PromptParameters.merge(request, field, prompt.getStringParam());
+        given.remove(field);
+      }
     }
     request.putAllParameters(given);
   }

@@ -114,7 +114,7 @@ public final class InstancesReader {
     if (name.equals(Truncation.PERMISSION) && json.currentToken().isBoolean()) {
       Truncation.permit(request, json.getBooleanValue());
     } else if (PromptFields.has(name) && json.currentToken() != JsonToken.VALUE_NULL) {
-      PromptFields.put(request, name, JsonObjects.text(name, json));
+      PromptParameters.merge(request, name, JsonObjects.text(name, json));
     }
   }
 

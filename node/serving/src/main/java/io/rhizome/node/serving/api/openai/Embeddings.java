@@ -13,6 +13,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.serving.api.json.PromptParameters;
 import io.rhizome.node.serving.previous.PreviousResponses;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
@@ -168,7 +169,7 @@ final class Embeddings implements TaskRequest {
       dimensions = TaskFields.positive(field, json);
     } else if (PromptFields.has(field) || field.equals("task")) {
       // Jina's clients call the input type a task.
-      PromptFields.put(
+      PromptParameters.merge(
           request,
           field.equals("task") ? PromptFields.INPUT_TYPE : field,
           TaskFields.name(field, json));

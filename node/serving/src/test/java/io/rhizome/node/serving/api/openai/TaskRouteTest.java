@@ -176,6 +176,11 @@ class TaskRouteTest {
         "{'input':'a','truncate_prompt_tokens':9}",
         "'truncate_prompt_tokens'");
     assertRefused("/v1/rerank", RANKER, "{'prompt_name':'query'}", "'prompt_name'");
+    assertRefused(
+        "/v1/embeddings",
+        EMBEDDER,
+        "{'input':'a','input_type':'query','task':'retrieval.passage'}",
+        "twice, as 'query' and as 'retrieval.passage'");
     assertRefused("/v1/embeddings", EMBEDDER, "{'input':[{'image':'a'}]}", "embeds only texts");
     assertRefused(
         "/v1/embeddings",
