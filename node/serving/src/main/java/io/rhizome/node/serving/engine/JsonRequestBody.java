@@ -144,7 +144,7 @@ public final class JsonRequestBody implements RequestBody {
       return parser.getText();
     } catch (StreamConstraintsException e) {
       throw new MalformedException(
-          "field 'model' is too long for a name; GET /v1/models has all", e);
+          "field 'model' is too long for a name; GET /v1/models lists the models", e);
     }
   }
 

@@ -67,7 +67,30 @@ class LanguageModelEndpointsTest {
     HttpResponse<byte[]> hidden =
         NODE.send(NODE.to("/v1/models/llama3.2").header("Authorization", "Bearer " + key).build());
     assertThat(RestFixture.json(hidden).at("/error/message").asText())
-        .isEqualTo("no model 'llama3.2'; GET /v1/models has all");
+        .isEqualTo("no model 'llama3.2'; GET /v1/models lists the models");
+  }
+
+  @Test
+  void theErrorForAnUnknownNameSuggestsNoOutage() throws Exception {
+    HttpResponse<byte[]> unknown =
+        NODE.post("/api/show", "{\"model\":\"nope\"}".getBytes(StandardCharsets.UTF_8));
+
+    assertThat(unknown.statusCode()).isEqualTo(404);
+    assertThat(RestFixture.json(unknown).path("error").asText())
+        .isEqualTo("no model 'nope'; GET /v1/models lists the models");
+  }
+
+  @Test
+  void refusesAPromptInTheBodyThatDiffersFromThatOfTheParameters() throws Exception {
+    String field = "\"input_type\":\"query\"";
+    String parameters = "\"parameters\":{\"input_type\":\"passage\"}";
+
+    for (String both : new String[] {field + "," + parameters, parameters + "," + field}) {
+      byte[] body = ("{" + both + ",\"inputs\":[]}").getBytes(StandardCharsets.UTF_8);
+      assertThat(NODE.post("/v2/models/minilm/infer", body).body())
+          .asString(StandardCharsets.UTF_8)
+          .contains("gives its input_type twice");
+    }
   }
 
   @Test

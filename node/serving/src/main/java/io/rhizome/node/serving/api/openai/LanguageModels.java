@@ -326,7 +326,7 @@ public final class LanguageModels {
         .findFirst()
         .or(() -> Suggestions.of(ModelNaming.meshName(unknown), known))
         .map(near -> "; did you mean '" + aliases(near).stream().findFirst().orElse(near) + "'?")
-        .orElse("; GET /v1/models has all");
+        .orElse("; GET /v1/models lists the models");
   }
 
   private static Residency better(Residency one, Residency other) {

@@ -50,10 +50,15 @@ final class EngineEndpoint implements HttpService {
     }
     // The client may not know the mesh's spelling, such as llama3.2-3b for llama3.2:3b.
     String message = error.message().replace("'" + model + "'", "'" + asked + "'");
-    String advice =
-        error.code() == ErrorCode.UNKNOWN_MODEL ? models.advice(RestGuard.caller(ctx), model) : "";
+    if (error.code() == ErrorCode.UNKNOWN_MODEL) {
+      // The scheduler's words suggest an outage, but a model that is away has another code.
+      message =
+          message.replace(
+                  "model '" + asked + "': no usable node holds it", "no model '" + asked + "'")
+              + models.advice(RestGuard.caller(ctx), model);
+    }
     return new ServingError(
-        error.code(), message + advice, error.retryNanos(), error.response(), error.reasons());
+        error.code(), message, error.retryNanos(), error.response(), error.reasons());
   }
 
   @Override

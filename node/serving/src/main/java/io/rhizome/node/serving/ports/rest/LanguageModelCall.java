@@ -240,7 +240,7 @@ final class LanguageModelCall extends ForwardingListener {
               .orElseThrow(
                   () ->
                       new MalformedException(
-                          "field 'model' is missing or empty; GET /v1/models has all"));
+                          "field 'model' is missing or empty; GET /v1/models lists the models"));
       askedName = asked;
       model = endpoint.spelling(asked);
       return new Name(model, 0);

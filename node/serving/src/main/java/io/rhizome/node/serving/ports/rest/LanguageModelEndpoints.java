@@ -123,7 +123,7 @@ final class LanguageModelEndpoints {
         fitting.isEmpty()
             ? new ServingError(
                 ErrorCode.UNKNOWN_MODEL,
-                "no embedder or ranker%s is served; GET /v1/models has all models"
+                "no embedder or ranker%s is served; GET /v1/models lists the models"
                     .formatted(asked.isEmpty() ? "" : " " + Excerpt.of(asked)))
             : new ServingError(
                 ErrorCode.INVALID,
