@@ -35,15 +35,16 @@ final class PlayedFileIT {
           .run("ffmpeg", "-v error -f lavfi -i color=white:size=64x64:rate=5:duration=2 clip.mkv");
       mesh.startAll();
       mesh.pushImageDigits(1);
-      apply(mesh, "standard");
-      assertThat(awaitEnd(mesh).at("/inputs/kept").asInt()).isEqualTo(10);
-
       String key = mesh.operate(1, "key", "create", "screen", "--role", "viewer").out().strip();
-      await().until(() -> get(node, FRAME, key).statusCode() == 200);
+      apply(mesh, "standard");
+
+      // A garbage collection drops frames that nobody has read for some seconds.
+      await().until(() -> read(node, FRAME, key).path("kept").has("10"));
       JsonNode kept = read(node, FRAME, key).path("kept");
       assertThat(kept.fieldNames()).toIterable().hasSize(8).contains("3", "10");
       assertThat(read(node, FRAME + "?number=3", key).path("result")).isEqualTo(kept.path("3"));
       assertThat(get(node, FRAME + "?number=2", key).statusCode()).isEqualTo(404);
+      assertThat(awaitEnd(mesh).at("/inputs/kept").asInt()).isEqualTo(10);
 
       await().until(() -> Files.exists(node.directory().resolve("scenes/clip")));
       node.kill();

@@ -530,7 +530,7 @@ final class WorstBodyIT {
         relayed("POST /api/chat", CHAT, chat, "/options"),
         relayed("POST /api/generate", CHAT, prompt, "/images"),
         relayed("POST /api/embed", CHAT, input.formatted(CHAT), "/unknown"),
-        relayed("POST /api/embeddings", CHAT, prompt, "/prompt"),
+        relayed("POST /api/embeddings", CHAT, "{\"model\":\"chat\",\"prompt\":\"Hi\"}", "/prompt"),
         relayed("POST /chat/completions", CHAT, chat, "/unknown"),
         relayed("POST /completion", CHAT, prompt, "/prompt"),
         relayed("POST /rerank", CHAT, input.formatted(CHAT), "/input"),

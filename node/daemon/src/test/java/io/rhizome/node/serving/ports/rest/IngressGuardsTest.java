@@ -51,7 +51,7 @@ class IngressGuardsTest {
   void embeddingsStopAtTheFirstValueThatIsNoTextOrOneTooMany() throws Exception {
     String body = "{'model':'minilm','input':[%s'a']}";
 
-    assertRefused(EMBEDDINGS, body.formatted("{},".repeat(30_000)), 400, "list of texts");
+    assertRefused(EMBEDDINGS, body.formatted("{},".repeat(30_000)), 400, "input[0] must be a text");
     assertRefused(EMBEDDINGS, body.formatted("'',".repeat(16_384)), 400, "more than 16384 texts");
   }
 
