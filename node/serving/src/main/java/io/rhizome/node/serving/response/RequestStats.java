@@ -351,7 +351,8 @@ public final class RequestStats {
   }
 
   public long inputTokens() {
-    if (tokens != null && tokens.input() >= 0) {
+    // A translated answer says 0 if its engine gave no count, but no input is free.
+    if (tokens != null && tokens.input() > 0) {
       return tokens.input();
     }
     return chunks > 0 ? estimatedInput : Math.min(estimatedInput, MAX_ABANDONED_TOKENS);
