@@ -31,33 +31,35 @@
     <!-- The version of Rhizome. The program, the scripts and the packages take it from here. -->
     <revision>0.7.0-SNAPSHOT</revision>
     <classes.directory>classes</classes.directory>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Transport: one Netty for gRPC, gossip and (later) HTTP. -->
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The newest code generator whose Linux binary is on Maven Central. -->
-    <grpc.codegen.version>1.83.1</grpc.codegen.version>
+    <grpc.version>1.86.0</grpc.version>
+    <!-- gRPC is built on protobuf 3, and so are the programs that use the client library. -->
     <protobuf.version>3.25.9</protobuf.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <tcnative.version>2.0.85.Final</tcnative.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <tcnative.version>2.0.87.Final</tcnative.version>
     <!-- Engine. -->
+    <!-- The last for which Maven Central has pytorch-jni. -->
     <djl.version>0.36.0</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
     <!-- The libtorch build to ship; a profile below follows the machine's architecture. -->
     <pytorch.native.classifier>linux-x86_64</pytorch.native.classifier>
-    <imageio-webp.version>3.12.0</imageio-webp.version>
+    <imageio-webp.version>3.15.3</imageio-webp.version>
     <libwebp-imageio.version>0.11.0</libwebp-imageio.version>
-    <jna.version>5.17.0</jna.version>
+    <jna.version>5.19.1</jna.version>
+    <!-- Another version needs other libraries for CUDA, which each node would have to download again. -->
     <onnxruntime.version>1.29.0</onnxruntime.version>
     <!-- Libraries. -->
-    <commons-compress.version>1.27.1</commons-compress.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <atomix.version>3.1.12</atomix.version>
-    <armeria.version>1.36.0</armeria.version>
+    <armeria.version>1.44.0</armeria.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <!-- The last for Jackson 2, which Armeria uses. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
-    <jackson.version>2.21.9</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and Maven Central has no later one. -->
     <preact.version>10.26.4</preact.version>
     <jeromq.version>0.6.0</jeromq.version>
@@ -66,32 +68,34 @@
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <jsdiff.version>4.0.4</jsdiff.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <jline.version>4.6.0</jline.version>
-    <jmdns.version>3.6.5</jmdns.version>
+    <jline.version>4.7.1</jline.version>
+    <jmdns.version>3.6.6</jmdns.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.6.8</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <!-- What Atomix needs, newer than it asks for. -->
     <commons-lang3.version>3.22.0</commons-lang3.version>
     <guava.version>33.8.0-jre</guava.version>
+    <!-- Kryo 5 cannot read the logs that voters have stored. -->
     <kryo.version>4.0.3</kryo.version>
     <!-- Tests. -->
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <!-- Nodes with different versions of Ignite cannot share a job store, as they must during an upgrade. -->
     <ignite.version>2.17.0</ignite.version>
     <jqwik.version>1.10.1</jqwik.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <!-- The last whose classes run on protobuf 3. -->
     <opentelemetry-proto.version>1.3.2-alpha</opentelemetry-proto.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- Build. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- What a plain `mvn verify` runs; the profile `full` turns on the other tests. -->
     <test.excluded.tags>slow</test.excluded.tags>
     <test.integration.classes>FirstStepsIT</test.integration.classes>
@@ -110,7 +114,8 @@
     <test.jvm.quick>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jvm.quick>
     <!-- Verifying bytecode slows the start of each JVM of unit tests. Nodes and integration tests still verify it. -->
     <test.jvm.unverified>-XX:-PrintWarnings -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.unverified>
-    <test.jvm.permissions />
+    <!-- Without these, each JVM of the tests prints warnings about Netty, JNA, Protobuf and Ignite. -->
+    <test.jvm.permissions>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.permissions>
     <test.jvm.system />
     <!-- The phases of the two steps that run the launcher, to prepare the class archive. -->
     <class.list.phase>package</class.list.phase>
@@ -511,7 +516,7 @@
         <plugin>
           <groupId>io.github.git-commit-id</groupId>
           <artifactId>git-commit-id-maven-plugin</artifactId>
-          <version>9.0.1</version>
+          <version>10.1.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -551,18 +556,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <!-- The last that runs on Maven 3.8. -->
-          <version>3.6.3</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <includes>
               <include>**/${test.integration.classes}.java</include>
@@ -574,7 +578,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.14</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -607,7 +611,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -617,10 +621,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.2,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions />
                 <banDuplicatePomDependencyVersions />
@@ -670,7 +674,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <excludedGroups>${test.excluded.tags}</excludedGroups>
           <forkCount>${test.forks}</forkCount>
@@ -688,7 +692,7 @@
         <!-- Writes the revision into the poms that `mvn install` publishes. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <configuration>
           <flattenMode>resolveCiFriendliesOnly</flattenMode>
           <updatePomFile>true</updatePomFile>
@@ -706,7 +710,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -868,18 +872,6 @@
         <module>integration-tests/storm</module>
         <module>integration-tests/benchmarks</module>
       </modules>
-    </profile>
-    <profile>
-      <!-- The formatter that runs on 17 does not run on 25; the one that does formats otherwise. -->
-      <id>jdk25</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-        <!-- Without these, each JVM of the tests prints warnings about Netty, JNA, Protobuf and Ignite. -->
-        <test.jvm.permissions>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.permissions>
-      </properties>
     </profile>
     <profile>
       <!-- Windows has no class archive, so its build starts no script. -->

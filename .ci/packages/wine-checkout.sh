@@ -27,7 +27,7 @@ in_checkout() {
 
 fetch "org.apache.maven:apache-maven:$maven:zip:bin"
 fetch "com.google.protobuf:protoc:$(version_of protobuf):exe:windows-x86_64"
-fetch "io.grpc:protoc-gen-grpc-java:$(version_of grpc.codegen):exe:windows-x86_64"
+fetch "io.grpc:protoc-gen-grpc-java:$(version_of grpc):exe:windows-x86_64"
 brotli=$(basename "$checkout"/node/daemon/target/rhizome/lib/brotli4j-*.jar .jar)
 fetch "com.aayushatharva.brotli4j:native-windows-x86_64:${brotli##*-}"
 unzip -q -d "$drive_c" "$repository/org/apache/maven/apache-maven/$maven/apache-maven-$maven-bin.zip"

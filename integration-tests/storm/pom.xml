@@ -24,18 +24,18 @@
       <!-- For its relocated copy of ASM: the distribution has an ASM that cannot read Java 17. -->
       <groupId>net.bytebuddy</groupId>
       <artifactId>byte-buddy</artifactId>
-      <version>1.18.3</version>
+      <version>1.18.18</version>
     </dependency>
     <dependency>
       <groupId>org.jacoco</groupId>
       <artifactId>org.jacoco.agent</artifactId>
-      <version>0.8.14</version>
+      <version>0.8.16</version>
       <classifier>runtime</classifier>
     </dependency>
     <dependency>
       <groupId>org.jacoco</groupId>
       <artifactId>org.jacoco.cli</artifactId>
-      <version>0.8.14</version>
+      <version>0.8.16</version>
       <classifier>nodeps</classifier>
       <exclusions>
         <exclusion>
